@@ -1,6 +1,7 @@
 package io.blockdb.cli;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.client.BlockDbClient;
 import io.blockdb.client.wire.JsonTree;
@@ -177,12 +178,8 @@ final class ClusterMember implements AutoCloseable {
     }
 
     /** Sends it a signal such as {@code STOP} or {@code CONT}. */
-    void signal(String name) throws IOException, InterruptedException {
-        assertEquals(
-                0,
-                new ProcessBuilder("sh", "-c", "kill -" + name + " " + process.pid())
-                        .start()
-                        .waitFor());
+    void signal(String name) throws IOException {
+        assertTrue(Launched.signal(process, name));
     }
 
     /** Its answer to {@code GET /cluster/status}; empty if it gives none. */

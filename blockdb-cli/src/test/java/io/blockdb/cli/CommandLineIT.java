@@ -194,7 +194,7 @@ final class CommandLineIT {
             Thread.onSpinWait();
         }
         assertEquals(1, place.toFile().list().length);
-        new ProcessBuilder("kill", "-INT", Long.toString(bench.pid())).start().waitFor();
+        Launched.signal(bench, "INT");
         assertEquals(130, bench.waitFor());
         assertEquals(0, place.toFile().list().length);
     }
@@ -220,7 +220,7 @@ final class CommandLineIT {
         while (Stream.of(place.toFile().listFiles()).allMatch(file -> file.length() == 0) && export.isAlive()) {
             Thread.onSpinWait();
         }
-        new ProcessBuilder("kill", "-INT", Long.toString(export.pid())).start().waitFor();
+        Launched.signal(export, "INT");
         export.waitFor();
         assertFalse(List.of(place.toFile().list()).toString().contains(".part"), "what is not complete is gone");
     }

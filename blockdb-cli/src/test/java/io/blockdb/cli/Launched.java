@@ -65,6 +65,16 @@ public final class Launched {
         return (mask & 1L << signal - 1) != 0;
     }
 
+    /**
+     * Sends a signal, such as {@code STOP} or {@code 15}, and returns whether the process was there. It uses the shell's
+     * builtin, because a small system has no program {@code kill}.
+     */
+    static boolean signal(Process process, String signal) throws IOException {
+        Process shell = prepare("/bin/sh", "-c", "kill -" + signal + " " + process.pid())
+                .start();
+        return shell.onExit().join().exitValue() == 0;
+    }
+
     /** Runs a shell script, in which {@code $CLI} is the launcher and {@code $DIR} the database's directory. */
     static Outcome script(Path directory, String script) throws Exception {
         ProcessBuilder builder = prepare("/bin/sh", "-c", script);

@@ -68,9 +68,7 @@ final class ServerLauncherIT {
         }
 
         int end(long signal) throws Exception {
-            new ProcessBuilder("kill", "-" + signal, String.valueOf(process.pid()))
-                    .start()
-                    .waitFor();
+            Launched.signal(process, Long.toString(signal));
             assertTrue(process.waitFor(1, TimeUnit.MINUTES), "ended");
             return process.exitValue();
         }
@@ -196,7 +194,7 @@ final class ServerLauncherIT {
                 List.of(SERVER),
                 process -> {
                     process.inputReader(StandardCharsets.UTF_8).readLine();
-                    signal(process, "HUP");
+                    Launched.signal(process, "HUP");
                 },
                 "--config",
                 settings.toString());
@@ -412,13 +410,7 @@ final class ServerLauncherIT {
     }
 
     private static void signal(Running server, String name) throws Exception {
-        signal(server.process(), name);
-    }
-
-    private static void signal(Process process, String name) throws Exception {
-        new ProcessBuilder("kill", "-" + name, String.valueOf(process.pid()))
-                .start()
-                .waitFor();
+        Launched.signal(server.process(), name);
     }
 
     private static void awaitText(Path file, String text) {

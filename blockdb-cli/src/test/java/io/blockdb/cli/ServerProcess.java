@@ -143,11 +143,7 @@ final class ServerProcess implements AutoCloseable {
     }
 
     /** Sends a signal, such as {@code STOP}. */
-    void signal(String name) throws IOException, InterruptedException {
-        assertEquals(
-                0,
-                new ProcessBuilder("kill", "-" + name, Long.toString(process.pid()))
-                        .start()
-                        .waitFor());
+    void signal(String name) throws IOException {
+        assertTrue(Launched.signal(process, name));
     }
 }

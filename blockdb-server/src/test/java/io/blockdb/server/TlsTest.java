@@ -115,13 +115,47 @@ class TlsTest {
         }
     }
 
+    /** A usual JVM forbids these versions by itself, and reads that rule only once. So this needs another JVM. */
     @Test
+    @Tag("gate")
     void refusesOlderTlsVersions() throws Exception {
-        Identity identity = Identity.make(temp, "EC", "server");
-        try (Server server = Server.start(settings(identity, Map.of()))) {
-            SSLContext client = Identity.client(null, List.of(identity));
+        Path rules = Files.writeString(temp.resolve("java.security"), "jdk.tls.disabledAlgorithms=\n");
+        Path log = temp.resolve("log");
+        Process jvm = new ProcessBuilder(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-XX:TieredStopAtLevel=1",
+                        "-Djava.security.properties=" + rules,
+                        "-cp",
+                        System.getProperty("java.class.path"),
+                        OlderVersions.class.getName(),
+                        temp.toString())
+                .redirectErrorStream(true)
+                .redirectOutput(log.toFile())
+                .start();
+        try {
+            assertEquals(0, jvm.waitFor(), Files.readString(log));
+        } finally {
+            jvm.destroyForcibly();
+        }
+    }
 
-            assertThrows(IOException.class, () -> get(server, client, "TLSv1.1"));
+    /** The server and the client of {@link #refusesOlderTlsVersions}. */
+    static final class OlderVersions {
+        private OlderVersions() {}
+
+        public static void main(String[] arguments) throws Exception {
+            TlsTest test = new TlsTest();
+            test.temp = Path.of(arguments[0]);
+            Identity identity = Identity.make(test.temp, "EC", "server");
+            try (Server server = Server.start(test.settings(identity, Map.of()))) {
+                SSLContext client = Identity.client(null, List.of(identity));
+                for (String older : List.of("TLSv1", "TLSv1.1")) {
+                    IOException refusal = assertThrows(IOException.class, () -> get(server, client, older), older);
+                    assertTrue(
+                            refusal.toString().contains("Received fatal alert: protocol_version"), refusal::toString);
+                }
+                assertEquals("TLSv1.2", get(server, client, "TLSv1.2").protocol());
+            }
         }
     }
 

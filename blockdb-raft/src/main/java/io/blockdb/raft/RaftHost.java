@@ -90,7 +90,7 @@ final class RaftHost implements ReplicaHost, RaftCallFilter.Host {
         this.config = config;
         this.settings = settings;
         this.forks = new ForkRecords(config.directory(), settings.shards());
-        this.threads = new MemberThreads.SharedPools(settings.shards());
+        this.threads = new MemberThreads.SharedPools(settings);
         MemberCredentials credentials = config.credentials();
         this.tls = credentials == null ? null : MemberTls.of(credentials);
         this.channels = new MemberChannels(tls, this::identity);

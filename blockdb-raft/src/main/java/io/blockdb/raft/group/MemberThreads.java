@@ -72,9 +72,8 @@ public final class MemberThreads {
         /** Null if there is a turn for each shard. */
         private final @Nullable Semaphore turns;
 
-        public SharedPools(int shards) {
-            int count = Math.max(1, CORES / 2);
-            turns = shards > count ? new Semaphore(count, true) : null;
+        public SharedPools(ShardSettings settings) {
+            turns = settings.shards() > settings.turns() ? new Semaphore(settings.turns(), true) : null;
         }
 
         /** Called after the replicas have stopped. */

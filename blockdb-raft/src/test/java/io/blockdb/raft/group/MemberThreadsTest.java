@@ -29,7 +29,7 @@ class MemberThreadsTest {
 
     @Test
     void aReplicaStopsOnlyItsOwnWork() {
-        MemberThreads.SharedPools shared = new MemberThreads.SharedPools(2);
+        MemberThreads.SharedPools shared = new MemberThreads.SharedPools(new ShardSettings(2, 3, 0));
         MemberThreads leaving = new MemberThreads(shared);
         MemberThreads staying = new MemberThreads(shared);
         CompletableFuture<String> stopped = waitIn(leaving);

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.RaftPeer;
 
 /** What must hold at each step. It sees all machines, and remembers what they may forget. */
 final class Invariants {
@@ -19,6 +20,9 @@ final class Invariants {
 
     /** They have entered a group in place of a member. */
     private final Set<Machine> replacing = new HashSet<>();
+
+    /** They have entered a group, which has not committed a list with them since. */
+    private final Map<Machine, RaftPeer> newcomers = new HashMap<>();
 
     /** They have left a group, and have not entered one since. */
     private final Set<Machine> removed = new HashSet<>();
@@ -50,6 +54,7 @@ final class Invariants {
     void committed(RaftGroupId group, Entry entry) {
         Entry before = commits.put(group, entry);
         require(before == null || entry.contains(before), "a group takes back what it has committed");
+        newcomers.values().removeIf(entry.list()::has);
     }
 
     // ---- No two clusters form from the same founders
@@ -107,8 +112,12 @@ final class Invariants {
     }
 
     /** The server deletes its log next. That of a shard would also delete its ledger. */
-    void left(Server server) {
+    void left(Server server) throws IOException {
         require(!isVoter(server), "a member gives up its log while the group counts on it");
+        // 'cluster add' would cure this, but nobody has removed the server. Only a replacement can be called off.
+        require(
+                !server.self.equals(newcomers.get(server.machine)) || replaces(server),
+                "a server takes itself for removed before it was added");
         removed.add(server.machine);
     }
 
@@ -128,11 +137,16 @@ final class Invariants {
         Machine machine = server.machine;
         world.trace(server, "enters the group");
         require(!removed.remove(machine) || invited.contains(machine), "a removed server enters without an invitation");
+        newcomers.put(machine, server.self);
         served.remove(machine);
         replacing.remove(machine);
-        if (server.disk.exists(Machine.RAFT.resolve("REPLACING"))) {
+        if (replaces(server)) {
             replacing.add(machine);
         }
+    }
+
+    private static boolean replaces(Server server) throws IOException {
+        return server.disk.exists(Machine.RAFT.resolve("REPLACING"));
     }
 
     void added(Server server, GroupMembers before) {

@@ -94,7 +94,7 @@ final class AnchorsIT {
                 run(blocks.next());
             }
             run(blocks.next());
-            try (LaunchedServer server = LaunchedServer.start(data, settings, port, variables)) {
+            try (LaunchedServer server = LaunchedServer.start(temp.resolve("yesterday"), settings, port, variables)) {
                 awaitHealth(server, "\"state\":\"(ok\",\"blocks\":3|inconsistent)", 3);
                 String health = get(server.url() + "/health");
                 assertTrue(health.contains("\"degraded\"") && health.contains("it refuses to sign"), health);

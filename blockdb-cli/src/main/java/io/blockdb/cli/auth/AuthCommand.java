@@ -27,7 +27,7 @@ import picocli.CommandLine.Command;
             "Examples:",
             "  blockdb-cli auth add-principal root --role admin",
             "  blockdb-cli auth set-password root",
-            "  (umask 077; blockdb-cli auth token create root --expires 90d > root.token)",
+            "  (set -C; umask 077; blockdb-cli auth token create root --expires 90d > root.token)",
             "  blockdb-cli auth list"
         })
 public final class AuthCommand extends CommandGroup {}

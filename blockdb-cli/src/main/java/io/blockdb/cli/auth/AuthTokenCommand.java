@@ -12,7 +12,7 @@ import picocli.CommandLine.Command;
         footer = {
             "",
             "Examples:",
-            "  blockdb-cli auth token create ci --expires 90d > ci.token",
+            "  (set -C; umask 077; blockdb-cli auth token create ci --expires 90d > ci.token)",
             "  blockdb-cli auth token list"
         })
 final class AuthTokenCommand extends CommandGroup {}

@@ -25,7 +25,7 @@ import picocli.CommandLine.Option;
             "TOKEN'.",
             "",
             "Examples:",
-            "  (umask 077; blockdb-cli auth token create ci --expires 90d --label nightly > ci.token)",
+            "  (set -C; umask 077; blockdb-cli auth token create ci --expires 90d --label nightly > ci.token)",
             "  blockdb-cli auth token create ci --output json"
         })
 final class AuthTokenCreateCommand extends SentenceCommand {

@@ -199,8 +199,9 @@ public final class LedgerStateMachine extends DurableStateMachine {
         TermIndex ofHead = head == null ? null : RaftPositions.termIndex(group(), head.position());
         if (recorded != null && (head == null || head.blocks() < recorded.blocks())) {
             throw new IOException("the ledger has " + (head == null ? 0 : head.blocks()) + " blocks, but "
-                    + recorded.blocks() + " were applied: blocks were lost. Restore this member from a backup, or"
-                    + " empty its data directory to have it join again");
+                    + recorded.blocks()
+                    + " were applied: blocks were lost. Move this data directory away. Then restore a"
+                    + " backup, or start with an empty directory if the other members have a leader");
         }
         if (head != null && ofHead != null && (recorded == null || ofHead.getIndex() > recorded.index())) {
             engine.sync();

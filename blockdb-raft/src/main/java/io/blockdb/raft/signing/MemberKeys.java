@@ -281,8 +281,8 @@ public final class MemberKeys {
             boolean named = members.contains(key.node());
             if (key.active() && !key.node().equals(self) && (named || ofSource.contains(id)) && files.archive(id)) {
                 LOG.warn(
-                        "this directory had the private key {} of member {}. This server does not use it: delete"
-                                + " keys/{}.pem.unused",
+                        "this directory had the private key {} of member {}. This server does not use it. Once that"
+                                + " member has it, delete keys/{}.pem.unused",
                         id,
                         named ? key.node() : source.nodeId(),
                         id);

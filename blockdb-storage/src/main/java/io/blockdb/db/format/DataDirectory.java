@@ -122,6 +122,7 @@ public final class DataDirectory implements Closeable {
             return new DataDirectory(fileSystem, root, sharedLock(fileSystem, root), null);
         }
         refuseIfPast(fileSystem, root);
+        refuseBrokenLink(fileSystem, root);
         fileSystem.createDirectories(root);
         DirectoryLock lock = DirectoryLock.exclusive(fileSystem, root);
         if (lock == null) {
@@ -346,15 +347,20 @@ public final class DataDirectory implements Closeable {
         }
     }
 
+    private static void refuseBrokenLink(FileSystem fileSystem, Path path) throws IOException {
+        Path target = fileSystem.linkTarget(path);
+        if (target != null && !fileSystem.exists(path)) {
+            throw new IOException(
+                    path + " is a symbolic link to " + target + ", which does not exist. Is its volume mounted?");
+        }
+    }
+
     private void checkLedgerLink() throws IOException {
         Path target = fileSystem.linkTarget(ledger());
         if (target == null) {
             return;
         }
-        if (!fileSystem.exists(ledger())) {
-            throw new IOException(
-                    ledger() + " is a symbolic link to " + target + ", which does not exist. Is its volume mounted?");
-        }
+        refuseBrokenLink(fileSystem, ledger());
         LOG.warn(
                 "{} is a symbolic link to {}. A copy of the data directory keeps the link, so its writes would go to this"
                         + " ledger. Mount the volume at ledger/ instead",

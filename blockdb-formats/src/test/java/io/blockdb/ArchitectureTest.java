@@ -4,9 +4,11 @@ import com.tngtech.archunit.library.dependencies.SlicesRuleDefinition;
 import io.blockdb.testing.ModuleRules;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Says which package may import which. */
+@Tag("gate")
 class ArchitectureTest extends ModuleRules {
     private static final String JSON = "com.fasterxml.jackson.core..";
 

@@ -3,8 +3,10 @@ package io.blockdb;
 import io.blockdb.testing.ModuleRules;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 
 /** Says which package may import which. */
+@Tag("gate")
 class ArchitectureTest extends ModuleRules {
     ArchitectureTest() {
         super(

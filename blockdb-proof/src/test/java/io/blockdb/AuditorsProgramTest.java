@@ -12,10 +12,12 @@ import java.nio.file.Path;
 import java.util.Base64;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The manual's program checks a receipt in a JVM that has only this module on its class path. */
+@Tag("gate")
 class AuditorsProgramTest {
     private static final Pattern PROGRAM = Pattern.compile("```java\n([^`]*class CheckReceipt [^`]*)```");
 

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Says which package may import which. */
+@Tag("gate")
 class ArchitectureTest extends ModuleRules {
     /** For each package, the other packages of BlockDB that it may use. */
     private static final Map<String, List<String>> MAY_USE = Map.ofEntries(

@@ -40,6 +40,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** How {@code audit} treats honest, unreadable and remembered evidence. {@link LyingOperatorTest} has the lies. */
+@Tag("gate")
 class AuditEvidenceTest {
     private static final SigningKey SECOND_SIGNER = SigningKey.of(new byte[SigningKey.SEED_LENGTH]);
 

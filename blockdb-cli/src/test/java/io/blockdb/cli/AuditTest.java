@@ -33,6 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The command {@code audit}. {@code AnchorsIT} has the whole way from a server to a conviction. */
+@Tag("gate")
 class AuditTest {
     @TempDir
     Path temp;

@@ -207,6 +207,7 @@ final class AuthTest {
     }
 
     @Test
+    @Tag("gate")
     void noCommandShowsCredentials() throws IOException {
         String root =
                 id(cli.run("auth", "add-principal", "root", "--role", "admin").done());
@@ -231,6 +232,7 @@ final class AuthTest {
     }
 
     @Test
+    @Tag("gate")
     void throughAServerWithTheTokenOfAnAdmin() throws IOException {
         cli.run("auth", "add-principal", "root", "--role", "admin").done();
         String admin = cli.run("auth", "token", "create", "root").done().strip();
@@ -280,6 +282,7 @@ final class AuthTest {
     }
 
     @Test
+    @Tag("gate")
     void getAndHistoryNameTheAuthor() throws IOException {
         cli.run("auth", "add-principal", "root", "--role", "admin").done();
         cli.run("auth", "add-principal", "bob", "--role", "reader").done();

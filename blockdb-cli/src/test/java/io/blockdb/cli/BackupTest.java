@@ -29,6 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code backup}, {@code restore}, {@code verify --repair}, {@code export --proofs}, {@code check-export}. */
+@Tag("gate")
 final class BackupTest {
     @TempDir
     private Path temp;

@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -121,6 +122,7 @@ final class BadInputTest {
     }
 
     @Test
+    @Tag("gate")
     void unknownWords() {
         refused("unknown command 'putt' (did you mean 'put'?); see 'blockdb-cli --help'", "putt", "k", "v");
         refused("unknown command 'putt' (did you mean 'put'?); see 'blockdb-cli --help'", "putt", "get", "v");

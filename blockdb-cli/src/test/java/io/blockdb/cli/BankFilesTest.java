@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -85,6 +86,7 @@ final class BankFilesTest {
     }
 
     @Test
+    @Tag("gate")
     void footersAreNoticed() throws IOException {
         for (String footer : List.of(
                 "Total;;945,00;2.500,00",
@@ -200,6 +202,7 @@ final class BankFilesTest {
     }
 
     @Test
+    @Tag("gate")
     void aCellWithTwoMeaningsRefusesTheWholeFile() throws IOException {
         String number = "column 'n': '12.400' is 12.400 with --decimal-point and 12400 with --decimal-comma: add one of"
                 + " these options; nothing was written";

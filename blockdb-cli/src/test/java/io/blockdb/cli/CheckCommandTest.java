@@ -26,6 +26,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -92,6 +93,7 @@ final class CheckCommandTest {
 
     /** The operator goes back to a copy, with its private key, and writes another history. */
     @Test
+    @Tag("gate")
     void aKeptCheckpointExposesARewrittenHistory() throws IOException {
         succeed("-d @true put a 1");
         save("first", "-d @true checkpoint");
@@ -154,6 +156,7 @@ final class CheckCommandTest {
                 "all,, These are all 4 keys in table bills, --stamp-ca @key",
                 "absent, -t bills --get m/3, There is no key m/3, --value @key"
             })
+    @Tag("gate")
     void recognisesEachKind(String file, @Nullable String question, String verdict, String foreign) throws IOException {
         String check = question == null ? "check" : "check " + question;
         String printed = succeed(check + " --key @key @" + file);
@@ -172,6 +175,7 @@ final class CheckCommandTest {
     /** Without a question a changed file may answer another one. Then the database must give the same answer to that. */
     @ParameterizedTest
     @ValueSource(strings = {"receipt", "get", "history", "list", "all"})
+    @Tag("gate")
     void aGeneratedLieIsRefusedOrProvesOnlyTheTruth(String file) throws IOException {
         String honest = Files.readString(temp.resolve(file)).strip();
         List<String> others = new ArrayList<>();

@@ -16,11 +16,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code cluster compare}, {@code cluster choose} and {@code restore --detached}, on a backup and its original. */
+@Tag("gate")
 class ClusterChooseTest {
     @TempDir
     private Path root;

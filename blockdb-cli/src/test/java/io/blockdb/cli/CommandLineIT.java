@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The commands as processes: arguments, streams and exit codes go through a shell, the launcher and a JVM. */
+@Tag("gate")
 final class CommandLineIT {
     private static final int SIGINT = 2;
 

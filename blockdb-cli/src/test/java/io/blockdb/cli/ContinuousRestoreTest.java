@@ -32,6 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code restore URL} and {@code backup verify}, on a backup in a locked bucket. */
+@Tag("gate")
 final class ContinuousRestoreTest {
     private static final TableName PEOPLE = TableName.of("people");
     private static final byte[] KEY = "key".getBytes(UTF_8);

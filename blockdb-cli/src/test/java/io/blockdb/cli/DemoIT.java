@@ -24,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The demo has what docs/cli.md promises, and leaves nothing behind. */
 @Timeout(300)
+@Tag("gate")
 class DemoIT {
     @TempDir
     private Path directory;

@@ -19,10 +19,12 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The command {@code diff} and the option {@code --since-expired}, on books that were closed at the end of March. */
+@Tag("gate")
 class DiffCommandTest {
     private static final TableName BOOKS = TableName.of("books");
 

@@ -26,6 +26,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * All servers are lost. An operator restores the continuous backup, and runs only the commands that the messages advise.
  * Afterwards an old receipt checks, and so does a new one wherever writing is allowed.
  */
+@Tag("gate")
 final class DisasterTest {
     /** With so many, each of two shards has one. */
     private static final int RECORDS = 6;

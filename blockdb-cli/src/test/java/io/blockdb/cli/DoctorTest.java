@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -187,6 +188,7 @@ final class DoctorTest {
     }
 
     @Test
+    @Tag("gate")
     void benchMeasuresAndLeavesNothingBehind() throws Exception {
         cli.run("put", "k", "v").done();
         Map<String, String> before = cli.fingerprint();

@@ -10,11 +10,13 @@ import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.util.List;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 final class DocumentsTest {
     @Test
+    @Tag("gate")
     void everyLinkLeadsSomewhere() throws Exception {
         assertEquals(List.of(), MarkdownLinks.broken(Path.of("..").toRealPath()));
     }
@@ -47,6 +49,7 @@ final class DocumentsTest {
 
     /** The database refuses to show a state in the future. */
     @Test
+    @Tag("gate")
     void examplesReadStatesOfThePast() throws Exception {
         StringBuilder text = new StringBuilder();
         for (String page : Example.pages()) {

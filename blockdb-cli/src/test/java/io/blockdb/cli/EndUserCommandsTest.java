@@ -17,10 +17,12 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Every command that writes can name an end user, and every one that shows an author shows that user. */
+@Tag("gate")
 class EndUserCommandsTest {
     private static final String ANN = " -t t --on-behalf-of ann --reference T-17";
 

@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -163,6 +164,7 @@ final class EraseTest {
     }
 
     @Test
+    @Tag("gate")
     void eraseAndBackupReportValuesLeftInABackup() throws IOException {
         Path backup = temp.resolve("backup");
         cli.run("backup", backup.toString()).done();

@@ -13,10 +13,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code evidence} and {@code check-evidence}, on a directory and on a server. */
+@Tag("gate")
 class EvidenceCommandsTest {
     private static final String CHECK = "check-evidence FILE --key VKEY";
 

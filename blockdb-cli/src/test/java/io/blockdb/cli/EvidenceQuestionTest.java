@@ -42,6 +42,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** From closing the books to the checked file, in a directory, on a server, and in a cluster with shards. */
+@Tag("gate")
 final class EvidenceQuestionTest {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final TableName PAY = TableName.of("pay");

@@ -37,6 +37,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -141,6 +142,7 @@ final class ExportTest {
     }
 
     @Test
+    @Tag("gate")
     void importOfAnExportGivesTheSameAnswers() throws IOException {
         fill(cli.directory());
         List<String> expected = answers(cli.directory());
@@ -162,6 +164,7 @@ final class ExportTest {
     }
 
     @Test
+    @Tag("gate")
     void exportWorksWithoutTheIndex() throws IOException {
         fill(cli.directory());
         List<String> expected = answers(cli.directory());

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.file.Path;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -96,6 +97,7 @@ final class FindTest {
     }
 
     @Test
+    @Tag("gate")
     void warnsOfWhatItCannotReadAlsoWithAnIndex() {
         importBank();
         String odd =

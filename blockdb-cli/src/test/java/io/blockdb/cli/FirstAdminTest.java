@@ -7,10 +7,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A script asks a new server with shards for its first admin, and does not wait until the server is ready. */
+@Tag("gate")
 final class FirstAdminTest {
     @Test
     void theRequestMayComeBeforeTheFirstBlock(@TempDir Path temp) throws Exception {

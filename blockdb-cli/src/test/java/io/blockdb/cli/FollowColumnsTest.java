@@ -7,11 +7,13 @@ import java.nio.file.Files;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code --exclude}, {@code --columns} and {@code --hash-key}. Each value that must stay out has the word HIDDEN. */
+@Tag("gate")
 class FollowColumnsTest extends FollowFixture {
 
     @BeforeEach

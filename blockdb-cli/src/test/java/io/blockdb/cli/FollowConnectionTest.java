@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** {@code follow} beside connections that fall silent, a BlockDB that hangs, and synchronous replication. */
+@Tag("gate")
 class FollowConnectionTest extends FollowFixture {
 
     private static final String UP_TO_DATE = "up to date";

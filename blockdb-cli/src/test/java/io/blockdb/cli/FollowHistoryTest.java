@@ -14,9 +14,11 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The whole history that {@code follow} writes through migrations, against {@link HistoryOracle}. */
+@Tag("gate")
 class FollowHistoryTest extends FollowFixture {
 
     private RunningCommand follower;

@@ -19,6 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What {@code follow} makes of single migrations, and how it reads chunks. {@link FollowHistoryTest} mixes them at random. */
+@Tag("gate")
 class FollowMigrationTest extends FollowFixture {
 
     private static final String MARK = "| may include a migration";

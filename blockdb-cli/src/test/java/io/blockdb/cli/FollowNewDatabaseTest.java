@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A follower goes on in a database that continues the one in which it began. */
+@Tag("gate")
 class FollowNewDatabaseTest extends FollowFixture {
 
     private static final String WITHHELD = "{\"$withheld\":\"erased in an earlier database\"}";

@@ -23,6 +23,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The set-up of {@code follow}, its check, its gaps and its removal. */
+@Tag("gate")
 class FollowOperationTest extends FollowFixture {
 
     private static final String LEFT_BEHIND =

@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Reads a follower's records by transaction, and by the time of the source. */
+@Tag("gate")
 class FollowReadingTest extends FollowFixture {
 
     /** Commits statements under a user's name, and returns the transaction's id. */

@@ -16,6 +16,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.postgresql.PGConnection;
 
 /** What {@code follow} makes of rows, values, transactions and changes of the schema. */
+@Tag("gate")
 class FollowRowsTest extends FollowFixture {
 
     @Test

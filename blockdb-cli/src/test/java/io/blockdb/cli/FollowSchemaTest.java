@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** {@code --schema}, and what {@code --status}, {@code --check} and the metrics say. */
+@Tag("gate")
 class FollowSchemaTest extends FollowFixture {
 
     private String published() throws Exception {

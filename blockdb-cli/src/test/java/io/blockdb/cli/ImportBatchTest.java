@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -117,6 +118,7 @@ final class ImportBatchTest {
     }
 
     @Test
+    @Tag("gate")
     void importCountsExistingEntries() {
         assertTrue(cli.input(lines(0, 2500))
                 .run("import", "--format", "jsonl", "-")

@@ -18,10 +18,12 @@ import java.util.Random;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A dry run shows what the import does, and changes nothing. */
+@Tag("gate")
 final class ImportDryRunTest {
     @TempDir
     private Path temp;

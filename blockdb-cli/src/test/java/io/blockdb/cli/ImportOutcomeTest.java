@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -50,6 +51,7 @@ final class ImportOutcomeTest {
     }
 
     @Test
+    @Tag("gate")
     void repeatedRowIsReportedAtAnyDistance() throws IOException {
         for (int between : new int[] {0, 10, 2500, 140_000}) {
             CliHarness each = new CliHarness(temp.resolve("data" + between));
@@ -71,6 +73,7 @@ final class ImportOutcomeTest {
     }
 
     @Test
+    @Tag("gate")
     void repeatedRowIsReportedAmongThoseOfAnOlderFile() throws IOException {
         String[] template = {"--key-template", "{day}/{text}/{amount}"};
         String january = file("january.csv", statement(0, 1500));

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -180,6 +181,7 @@ final class ImportShapesTest {
     }
 
     @Test
+    @Tag("gate")
     void theResultOfAFormulaCountsOnlyIfItWasCalculated() throws IOException {
         String formula = "<c><f>100*1.19</f><v>0</v></c>";
         for (String mark : List.of("fullCalcOnLoad='1'", "calcCompleted='0'", "calcMode='manual' calcOnSave='false'")) {

@@ -71,6 +71,7 @@ class InitTest {
     }
 
     @Test
+    @Tag("gate")
     void withoutOptionsOnlyThisMachineCanConnect() throws Exception {
         String printed = init(books).done();
 
@@ -130,6 +131,7 @@ class InitTest {
     }
 
     @Test
+    @Tag("gate")
     void aRunThatFailsHalfwayLeavesNothing() throws IOException {
         // Linux takes paths of up to 4,095 bytes. The files of the first member fit, but not those of the second.
         Path deep = books;
@@ -300,6 +302,7 @@ class InitTest {
     }
 
     @Test
+    @Tag("gate")
     void anExpiredCertificateIsRenewedWithItsNamesAndANewKey() throws Exception {
         Program.OPENSSL.require();
         shiftYears(-3);

@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -54,6 +55,7 @@ final class InteractiveTest {
     }
 
     @Test
+    @Tag("gate")
     void aTransactionVerifiesOnlyKeysThatItHasNotChanged() {
         CliHarness.Result result = cli.set(
                         "XDG_STATE_HOME", temp.resolve("state").toString())
@@ -135,6 +137,7 @@ final class InteractiveTest {
     }
 
     @Test
+    @Tag("gate")
     void aScriptCommitsNothingAfterAFailedWrite() {
         cli.run("put", "taken", "1").done();
         for (String bad : List.of("put b 1 --ttl 1x", "put taken 2 --if-absent", "ptu b 1", "put 'b 1")) {
@@ -171,6 +174,7 @@ final class InteractiveTest {
     }
 
     @Test
+    @Tag("gate")
     void continuesAfterAnErrorAndReportsItAtTheEnd() {
         CliHarness.Result result = cli.input(
                         "put k v\nget nope\nput k w\nbogus -x\nput \"k\nget k\nget k --atz 3\nscan --limit\nquit\n")
@@ -209,6 +213,7 @@ final class InteractiveTest {
     }
 
     @Test
+    @Tag("gate")
     void helpAndStatsAndVerify() {
         String out = cli.input("help\nstats\nverify\nhelp put\nput --help\n")
                 .run("interactive")
@@ -248,6 +253,7 @@ final class InteractiveTest {
     }
 
     @Test
+    @Tag("gate")
     void firstWriteCreatesTheDatabase() {
         CliHarness.Result result =
                 cli.input("get k\nscan\nverify\ntable list\n").run("interactive");

@@ -36,6 +36,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * or statements that use a {@code db} or a {@code client}. The examples of a page share both.
  */
 @Timeout(120)
+@Tag("gate")
 final class JavaExamplesTest {
     private static final String EMBEDDING = "docs/embedding.md";
     private static final Pattern PROGRAM = Pattern.compile("public class (\\w+)");

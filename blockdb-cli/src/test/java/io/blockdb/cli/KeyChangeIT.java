@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The commands that change, save and load signing keys, with shards and in a cluster. */
+@Tag("gate")
 class KeyChangeIT {
     private static final int SHARDS = 3;
 

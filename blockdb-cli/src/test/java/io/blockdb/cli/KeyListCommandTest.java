@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code key list}, and the commands that take its output. */
+@Tag("gate")
 final class KeyListCommandTest {
     @TempDir
     private Path temp;

@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -96,6 +97,7 @@ class LogCommandTest {
     }
 
     @Test
+    @Tag("gate")
     void findsATicketAKeyAndAField() {
         String edit = run(0, "log -t books --author ann").out();
         for (String filter : List.of("--reference t-1 --key-contains 3/", "--changed-field n")) {
@@ -203,6 +205,7 @@ class LogCommandTest {
     }
 
     @Test
+    @Tag("gate")
     void evidenceOfAPeriodAsksBeforeItCoversOtherRecords() {
         Path file = temp.resolve("late.html");
         assertSays("no file was written", run(1, "evidence -t books --from 2025-04-03 --output", file.toString()));
@@ -244,6 +247,7 @@ class LogCommandTest {
     }
 
     @Test
+    @Tag("gate")
     void aReaderSeesAnErasureWithoutItsReason() throws IOException {
         try (BlockDb db = BlockDb.open(cli.directory(), Options.defaults())) {
             db.erase(BOOKS, bytes("03/ä"), 5, "asked for", "eve");

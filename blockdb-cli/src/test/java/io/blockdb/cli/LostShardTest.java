@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** All copies of shard 1 are lost. The operator runs the commands of the recipe in docs/shards.md. */
+@Tag("gate")
 final class LostShardTest {
     private static final int KEYS = 6;
 

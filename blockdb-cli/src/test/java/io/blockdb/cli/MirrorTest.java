@@ -45,6 +45,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** {@code mirror} between a server and a real PostgreSQL. Each test has its own ledger. */
 @Timeout(300)
+@Tag("gate")
 class MirrorTest {
 
     private static PostgresProcess postgres;

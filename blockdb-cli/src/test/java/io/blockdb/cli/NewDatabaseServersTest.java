@@ -37,6 +37,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The manual's recipe for continuing in a new database, between servers. */
+@Tag("gate")
 class NewDatabaseServersTest {
     @TempDir
     private Path temp;

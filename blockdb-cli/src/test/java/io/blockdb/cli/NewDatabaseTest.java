@@ -49,6 +49,7 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Continuing in a new database: {@code export --definitions} and {@code import --definitions}. */
+@Tag("gate")
 class NewDatabaseTest {
     private static final String CARRIED = "2 holds, 2 value rules, 2 retention rules, 1 index, 6 grants,"
             + " --proved of 1 table, 'table implicit off'";

@@ -30,6 +30,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** The clients reach the right record behind an nginx that decodes paths, merges slashes and resolves dots. */
+@Tag("gate")
 class NginxClientsTest {
     private static final List<String> TEXTS = List.of("/a/b", "a//b", "c/../a/b", "a%2Fb", "..", "ab?", "ab>", "a/b");
 

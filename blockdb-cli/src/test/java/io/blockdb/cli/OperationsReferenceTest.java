@@ -13,9 +13,11 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Generates the table of operations by face. The rows are in operations.txt, and the cells come from the code. */
+@Tag("gate")
 final class OperationsReferenceTest {
     private static final Map<String, String> REASONS = new TreeMap<>(Map.of(
             "automatic",

@@ -27,6 +27,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -82,6 +83,7 @@ final class PrefixDeletionTest {
 
     /** The keys are counted first and deleted later. Others may write in between. */
     @Test
+    @Tag("gate")
     void concurrentWritesAreCounted() throws IOException {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         Streams streams =

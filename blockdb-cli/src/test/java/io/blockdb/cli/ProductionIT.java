@@ -32,6 +32,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The life of servers that {@code init} has prepared, by its printed steps and those of docs/production.md. */
+@Tag("gate")
 final class ProductionIT {
     private static final String START = "blockdb-server --config blockdb.toml";
 
@@ -144,7 +145,6 @@ final class ProductionIT {
     }
 
     @Test
-    @Tag("gate")
     void aNamedServerWithShardsIsRestoredWithAllItsKeys() throws Exception {
         ports.put("node1", Ports.reserveForMember());
         shards = 2;
@@ -176,7 +176,6 @@ final class ProductionIT {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    @Tag("gate")
     void anExistingDatabaseKeepsItsRecordsAndItsKey(boolean cluster) throws Exception {
         Path old = temp.resolve("Ann's data");
         run("-d", old, "put", "invoice-16", "paid").done();

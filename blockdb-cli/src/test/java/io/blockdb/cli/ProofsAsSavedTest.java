@@ -24,10 +24,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The command line, the Python verifier and the page /check give the same verdicts on files as people save them. */
+@Tag("gate")
 final class ProofsAsSavedTest {
     private static final String TABLE = "Überweisungen im Mai";
     private static final String MARK = "\uFEFF";

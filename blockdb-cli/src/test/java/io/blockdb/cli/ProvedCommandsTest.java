@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code --proved} and {@code check-state}, on a directory, on a server and with shards. */
+@Tag("gate")
 class ProvedCommandsTest {
     @TempDir
     private Path temp;

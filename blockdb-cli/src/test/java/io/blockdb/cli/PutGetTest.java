@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Base64;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -148,6 +149,7 @@ final class PutGetTest {
     }
 
     @Test
+    @Tag("gate")
     void theLargestValueAndKeyFit() {
         byte[] largest = new byte[WriteLimits.VALUE_BYTES];
         cli.input(largest).run("put", "large", "-").done();

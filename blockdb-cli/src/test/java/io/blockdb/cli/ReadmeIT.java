@@ -11,10 +11,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the marked blocks of the README and of the tutorial in a shell, so that both stay correct. */
+@Tag("gate")
 final class ReadmeIT {
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
     private static final Path DISTRIBUTION = ROOT.resolve("target/blockdb");
@@ -26,6 +28,7 @@ final class ReadmeIT {
     private record Outcome(int exit, String out) {}
 
     @Test
+    @Tag("smoke")
     void firstScreenShowsTheRealOutput() throws Exception {
         StringBuilder script = new StringBuilder("set -eu\ncd '" + temp + "'\nmkdir target\n");
         StringBuilder shown = new StringBuilder();

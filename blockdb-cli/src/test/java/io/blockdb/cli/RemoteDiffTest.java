@@ -30,10 +30,12 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What each role learns of the changes on a server, through the Java client and the command line. */
+@Tag("gate")
 class RemoteDiffTest {
     private static final TableName BOOKS = TableName.of("books");
 

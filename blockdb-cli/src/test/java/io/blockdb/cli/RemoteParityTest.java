@@ -21,12 +21,14 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the same commands on a directory and on a server. Their output and exit codes must be the same. */
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
+@Tag("gate")
 class RemoteParityTest {
     @TempDir
     private Path temp;

@@ -22,6 +22,7 @@ import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -30,6 +31,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Servers with TLS: which certificates a command trusts, and which it presents. */
 @Timeout(120)
+@Tag("gate")
 class RemoteTlsTest {
     static final char[] PASSWORD = "changeit".toCharArray();
     private static final String TABLES = "{'success':true,'height':3,'entries':4,'tables':[]}";

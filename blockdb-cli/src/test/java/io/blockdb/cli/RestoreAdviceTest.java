@@ -17,6 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A backup copy lacks something that the operator expects. The messages say what, and their advice works. */
+@Tag("gate")
 final class RestoreAdviceTest {
     @TempDir
     private Path temp;

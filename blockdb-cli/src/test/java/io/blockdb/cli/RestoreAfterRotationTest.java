@@ -19,10 +19,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code restore --key} and {@code backup verify --key} with an older key, and with a key list. */
+@Tag("gate")
 final class RestoreAfterRotationTest {
     @TempDir
     private Path temp;

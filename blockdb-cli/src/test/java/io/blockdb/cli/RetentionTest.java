@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -76,6 +77,7 @@ class RetentionTest {
     }
 
     @Test
+    @Tag("gate")
     void onlyWhatIsOldAndNotHeldIsErased() throws IOException {
         Environment real = Environment.system();
         Environment past = new Environment(real.fileSystem(), () -> 1_000_000_000_000_000L, real.randomness());

@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.zip.GZIPOutputStream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -135,6 +136,7 @@ final class SavedFilesTest {
     }
 
     @Test
+    @Tag("gate")
     void separatorsAreRecognizedOrNamed() throws IOException {
         for (String separator : new String[] {",", ";", "|", "\t"}) {
             String rows = "id,name\n1,\"a, b; c | d\"\n"
@@ -195,6 +197,7 @@ final class SavedFilesTest {
     }
 
     @Test
+    @Tag("gate")
     void aWrongEncodingLateInALargeFileIsFoundBeforeAnythingIsWritten() throws IOException {
         StringBuilder rows = new StringBuilder("id,name\n");
         for (int i = 0; rows.length() < 1_200_000; i++) {

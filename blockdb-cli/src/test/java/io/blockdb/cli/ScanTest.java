@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.util.Random;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -78,6 +79,7 @@ final class ScanTest {
 
     /** An unreadable value does not affect commands that do not need it. */
     @Test
+    @Tag("gate")
     void keysOnlyAndCountReadNoValues() throws IOException {
         byte[] value = new byte[500_000];
         try (BlockDb db = BlockDb.open(cli.directory(), Options.defaults())) {

@@ -36,6 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the packaged server as a new user would, on the JDK that runs the test. */
 @Timeout(value = 3, unit = TimeUnit.MINUTES)
+@Tag("gate")
 final class ServerLauncherIT {
     private static final Path DISTRIBUTION = Path.of(Launched.CLI).getParent().getParent();
     private static final String SERVER =
@@ -237,6 +238,7 @@ final class ServerLauncherIT {
     }
 
     @Test
+    @Tag("smoke")
     void stoppingServerFinishesRequestsInProgress() throws Exception {
         Running server = start();
         String body = "{\"key\":\"late\",\"value\":\"but whole\"}";

@@ -16,10 +16,12 @@ import java.util.List;
 import java.util.StringJoiner;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks the commands that report on shards, with a scripted server and with the directory of a member. */
+@Tag("gate")
 class ShardReportCommandsTest {
     private static final String MOVES =
             "{'moves':[{'action':'add','shard':1,'member':'b','reason':'its place','waits_for':'b does not answer'}]}";

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The command line on a directory whose key is outside the process. */
 @Timeout(300)
+@Tag("gate")
 class SignerCommandsTest {
     private static final String PAGE = "docs/signing-keys.md";
 

@@ -22,10 +22,12 @@ import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** receipt, checkpoint, key, prove-consistency, and --receipt: what is printed, and when something is signed. */
+@Tag("gate")
 final class SigningCommandsTest {
     @TempDir
     private Path temp;

@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -55,6 +56,7 @@ final class StatsVerifyTest {
     }
 
     @Test
+    @Tag("gate")
     void verifyBuildsRunsInTheGivenDirectory() throws IOException {
         try (BlockDb db = BlockDb.open(cli.directory(), Options.defaults())) {
             for (int first = 0; first < 70_000; first += 10_000) {

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Interactive mode on a terminal, which {@code script} of util-linux provides. */
+@Tag("gate")
 final class TerminalIT {
     private static final int SIGINT = 2;
     private static final String PROMPT = "blockdb>";

@@ -17,6 +17,7 @@ import java.io.ByteArrayInputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The formats of sizes, times, words and bytes. */
@@ -108,6 +109,7 @@ final class TextFormsTest {
     }
 
     @Test
+    @Tag("gate")
     void tooLongLineIsSkipped() throws Exception {
         byte[] bytes = new byte[LineInput.LINE_MAX + 10];
         Arrays.fill(bytes, (byte) 'x');

@@ -11,10 +11,12 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code get --verified}: what it remembers, and which changes it detects. */
+@Tag("gate")
 final class VerifiedReadTest {
     @TempDir
     private Path temp;

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the commands of docs/verify-by-hand.md, on the receipt of that page and on a new one. */
+@Tag("gate")
 final class VerifyByHandIT {
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
     private static final Path LAUNCHER = ROOT.resolve("target/blockdb/bin/blockdb-cli");

@@ -194,6 +194,7 @@ class WatchCommandTest {
     }
 
     @Test
+    @Tag("gate")
     void printsTheEventsOfARealServer() throws IOException {
         try (Server server = serve(Map.of())) {
             cli.set("BLOCKDB_URL", "http://127.0.0.1:" + server.port());

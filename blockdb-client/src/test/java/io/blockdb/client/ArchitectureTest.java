@@ -12,12 +12,14 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import java.util.Collections;
 import java.util.Map;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Checks that the client uses only those types of the engine that need nothing but
  * the JDK.
  */
+@Tag("gate")
 class ArchitectureTest {
     private static final JavaClasses CLASSES = new ClassFileImporter()
             .withImportOption(new ImportOption.DoNotIncludeTests())

@@ -21,6 +21,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -95,6 +96,7 @@ class CheckpointStoreTest {
 
     /** If several stores replace the same checkpoint, exactly one succeeds. */
     @Test
+    @Tag("gate")
     void severalStoresOfOneFile() throws Exception {
         Path file = temp.resolve("checkpoint");
         CheckpointStore.inFile(file).replace(null, checkpoint(0));

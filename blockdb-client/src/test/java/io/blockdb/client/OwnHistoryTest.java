@@ -35,10 +35,12 @@ import java.util.function.Function;
 import java.util.stream.StreamSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What an application needs to show its own history. */
+@Tag("gate")
 class OwnHistoryTest {
     private static final TableName INVOICES = TableName.of("invoices");
     private static final Key INVOICE = Key.of("invoices", "17");

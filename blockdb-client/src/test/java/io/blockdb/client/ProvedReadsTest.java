@@ -20,6 +20,7 @@ import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.function.Executable;
@@ -100,6 +101,7 @@ class ProvedReadsTest {
     }
 
     @Test
+    @Tag("gate")
     void aGetThatAcceptsAnAgeIsNoOlderThanTheLastOneOfThePresent() throws Exception {
         client.createTable(new Table("aged", Table.Policy.VERSIONED, false));
         client.setProved("aged", true);

@@ -36,6 +36,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The client with the real server: data survives the round trip, and lost answers are recovered. */
+@Tag("gate")
 class RealServerTest {
     @TempDir
     private Path temp;
@@ -305,6 +306,7 @@ class RealServerTest {
     }
 
     @Test
+    @Tag("smoke")
     void proofs() throws Exception {
         Commit commit = client.put(Key.of("k"), "v");
         ProvedReceipt proved = client.receipt(Key.of("k")).orElseThrow();

@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
  * What the client reports if a server does not continue the remembered checkpoint. A copy of the database that is written
  * to separately signs another history with the same key.
  */
+@Tag("gate")
 class RememberedCheckpointTest {
     @TempDir
     private Path temp;

@@ -11,6 +11,7 @@ import io.blockdb.service.EntryDetail;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Which requests are valid, which are refused before anything is sent, and their text form. */
@@ -87,6 +88,7 @@ class RequestsTest {
     }
 
     @Test
+    @Tag("gate")
     void pathsOfServersAreKept() throws Exception {
         try (Front front = Front.alone(
                         (request, self) -> Front.Reply.json(200, "{\"success\":true,\"a\":{\"b\":null,\"c\":[1]}}"));

@@ -21,6 +21,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Which calls are repeated, how soon, and how a write ends whose answer is lost. */
@@ -306,6 +307,7 @@ class RetryTest {
     }
 
     @Test
+    @Tag("gate")
     void mangledAnswers() throws Exception {
         for (String mangled : List.of(
                 "",

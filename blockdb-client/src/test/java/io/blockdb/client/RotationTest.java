@@ -16,10 +16,12 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What a client does when the ledger's key changes. */
+@Tag("gate")
 class RotationTest {
     private static final Key EARLY = Key.of("early");
     private static final Key LATE = Key.of("late");

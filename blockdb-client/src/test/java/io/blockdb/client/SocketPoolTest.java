@@ -35,6 +35,7 @@ import javax.net.ssl.SSLHandshakeException;
 import javax.net.ssl.TrustManagerFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -224,6 +225,7 @@ class SocketPoolTest {
     }
 
     @Test
+    @Tag("gate")
     void aCertificateMustBeTrustedAndNameTheHost(@TempDir Path directory) throws Exception {
         SSLContext tls = selfSigned(directory.resolve("keys.p12"), "ip:127.0.0.1");
         List<InetSocketAddress> peers = new CopyOnWriteArrayList<>();

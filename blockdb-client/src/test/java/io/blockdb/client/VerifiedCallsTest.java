@@ -24,6 +24,7 @@ import java.util.Set;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
@@ -157,6 +158,7 @@ class VerifiedCallsTest {
     }
 
     @Test
+    @Tag("gate")
     void writesNameTheirEndUser() {
         Key key = Key.of("t", "invoice");
         Author bob = Author.onBehalfOf("bob", null);

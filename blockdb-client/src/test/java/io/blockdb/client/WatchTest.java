@@ -22,6 +22,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -281,6 +282,7 @@ class WatchTest {
 
     /** More events than the queue may hold: reading pauses, and continues as events are taken. */
     @Test
+    @Tag("gate")
     void muchIsHeardInOrder() throws Exception {
         String[] many = new String[20_000];
         for (int i = 0; i < many.length; i++) {

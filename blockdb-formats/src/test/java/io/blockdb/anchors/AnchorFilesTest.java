@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class AnchorFilesTest {
@@ -57,6 +58,7 @@ class AnchorFilesTest {
     }
 
     @Test
+    @Tag("gate")
     void whatWasAddedSurvivesACrashAtAnyOperation() throws IOException {
         Random random = Seed.random();
         boolean crashed = true;

@@ -40,10 +40,12 @@ import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What an evidence file has, and that the checkers in Java and JavaScript refuse the same changes. */
+@Tag("gate")
 class EvidenceTest {
     private static final TableName TABLE = TableName.of("pay");
     private static final EvidenceSelection MARCH = new EvidenceSelection(TABLE, false, bytes("03/"));

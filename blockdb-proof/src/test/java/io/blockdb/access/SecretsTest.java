@@ -24,6 +24,7 @@ class SecretsTest {
     }
 
     @Test
+    @Tag("gate")
     void aPasswordIsPbkdf2() {
         PasswordHash own = PasswordHash.of("correct horse".toCharArray(), salt(), PasswordHash.ROUNDS);
         assertEquals(600_000, own.rounds());

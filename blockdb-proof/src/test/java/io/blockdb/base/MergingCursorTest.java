@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Compares merged cursors with a single cursor over all entries, with all operations and changes of direction. */
@@ -23,6 +24,7 @@ final class MergingCursorTest {
     private static final int STEPS = 300;
 
     @Test
+    @Tag("gate")
     void showsTheSameAsASingleCursor() throws IOException {
         Random random = Seed.random();
         for (int round = 0; round < ROUNDS; round++) {

@@ -11,6 +11,7 @@ import io.blockdb.base.LedgerId;
 import io.blockdb.testing.Seed;
 import java.util.Arrays;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class BlockHeaderTest {
@@ -21,6 +22,7 @@ class BlockHeaderTest {
     private final Random random = Seed.random();
 
     @Test
+    @Tag("gate")
     void flippedBitsAreRefusedOrChangeTheParsedValue() throws Exception {
         for (BlockHeader header : new BlockHeader[] {
             header(3, 0, 0, 17, Hash.ZERO), header(1, 5, 5, MAX, HASH), header(1000, 1L << 40, 1L << 50, 0, HASH)

@@ -11,6 +11,7 @@ import io.blockdb.testing.Seed;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Bouncy Castle changes the speed of a check, and never its result. */
@@ -19,6 +20,7 @@ class BouncyCastleVerifierTest {
             Objects.requireNonNull(BouncyCastleVerifier.load(Ed25519.class.getClassLoader()));
 
     @Test
+    @Tag("gate")
     void theVectorsHaveTheSameResultWithAndWithoutIt() throws Exception {
         int wronglyAccepted = 0;
         for (Vectors vector : Vectors.load().objects("notes")) {
@@ -41,6 +43,7 @@ class BouncyCastleVerifierTest {
     }
 
     @Test
+    @Tag("gate")
     void itAcceptsHonestSignaturesAndNoneWithAFlippedBit() {
         Random random = Seed.random();
         for (int i = 0; i < 60; i++) {

@@ -19,6 +19,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -245,6 +246,7 @@ class BundleTest {
     }
 
     @Test
+    @Tag("gate")
     void pythonAgrees(@TempDir Path temp) throws Exception {
         List<String> forged = forgeries().stream().map(Forgery::json).toList();
         Process python = new ProcessBuilder(concat(
@@ -261,6 +263,7 @@ class BundleTest {
     }
 
     @Test
+    @Tag("gate")
     void thePageAgrees(@TempDir Path temp) throws Exception {
         Path keyFile = Files.write(
                 temp.resolve("keys"), keys.stream().map(VerifierKey::toString).toList());

@@ -3,8 +3,10 @@ package io.blockdb.proof;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 
 import java.util.Base64;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("gate")
 class CanonicalBase64Test {
     @Test
     void acceptsExactlyWhatTheEncoderWrites() {

@@ -25,6 +25,7 @@ class EntryLeafTest {
     private final Random random = Seed.random();
 
     @Test
+    @Tag("gate")
     void flippedBitsAreRefusedOrChangeTheParsedValue() throws Exception {
         for (int i = 0; i < 20; i++) {
             byte[] leaf = randomLeaf();

@@ -11,6 +11,7 @@ import java.util.Base64;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -42,6 +43,7 @@ final class JsonWriterTest {
     }
 
     @Test
+    @Tag("gate")
     void largeProofsAreWrittenInPieces() throws IOException {
         byte[] small = {1};
         byte[] large = new byte[1 << 20];

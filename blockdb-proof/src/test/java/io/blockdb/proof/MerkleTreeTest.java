@@ -13,6 +13,7 @@ import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -90,6 +91,7 @@ class MerkleTreeTest {
     }
 
     @Test
+    @Tag("gate")
     void everyLeafIsProvedAtItsPlaceAndNowhereElse() {
         for (int size = 1; size <= SIZE_MAX; size++) {
             Hash root = definition(0, size);
@@ -110,6 +112,7 @@ class MerkleTreeTest {
     }
 
     @Test
+    @Tag("gate")
     void everyTreeIsProvedToBeginEveryLargerOne() {
         for (int newSize = 0; newSize <= SIZE_MAX; newSize++) {
             Hash newRoot = definition(0, newSize);

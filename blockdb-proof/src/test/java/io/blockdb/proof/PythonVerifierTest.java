@@ -6,9 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.blockdb.testing.Program;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The stand-alone Python verifier gives the expected result for every test vector. */
+@Tag("gate")
 class PythonVerifierTest {
     @Test
     void everyVectorHasItsExpectedResult() throws Exception {

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 
@@ -187,6 +188,7 @@ class ReceiptVectorsTest {
     }
 
     @Test
+    @Tag("gate")
     void changedReceiptIsInvalid() throws Throwable {
         Vectors ledger = vectors.objects("ledgers").get(0);
         List<List<String>> signers =

@@ -24,6 +24,7 @@ import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -80,6 +81,7 @@ class TimeStampTest {
     }
 
     @Test
+    @Tag("gate")
     void olderFormsAndRsaAreUnderstood() throws Exception {
         authority.certify("rsa", "", "-newkey rsa:2048", FOR_STAMPS);
         byte[] old = authority.reply(REQUEST, "-section old -signer rsa.pem -inkey rsa.key");
@@ -94,6 +96,7 @@ class TimeStampTest {
     }
 
     @Test
+    @Tag("gate")
     void onlyACertificateForStampsMaySign() throws Exception {
         assertEquals(
                 "CN=tsa", TimeStamp.parse(signed(fresh(), "tsa", " -cades")).verify(CHECKPOINT, roots));
@@ -183,6 +186,7 @@ class TimeStampTest {
 
     /** Some bytes around the signed parts carry no meaning. A change of any other is refused. */
     @Test
+    @Tag("gate")
     void noFlippedBitChangesWhatAStampSays() throws Exception {
         TimeStamp original = TimeStamp.parse(reply);
         String all = new String(reply, StandardCharsets.ISO_8859_1);

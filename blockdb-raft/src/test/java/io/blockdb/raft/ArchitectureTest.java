@@ -13,9 +13,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks who may use whom, and the sizes of packages and files. */
+@Tag("gate")
 class ArchitectureTest {
     private static final Path ROOT = Path.of("src/main/java/io/blockdb");
 

@@ -32,12 +32,14 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What clients of a healthy cluster of three members can do on each of them. */
 @Timeout(120)
+@Tag("gate")
 class ClusterTest {
     private static final TableName NOTES = TableName.of("notes");
 
@@ -62,6 +64,7 @@ class ClusterTest {
     }
 
     @Test
+    @Tag("smoke")
     void everyMemberTakesEveryKindOfWrite() throws IOException {
         List<String> names = List.of("a", "b", "c");
         for (int i = 0; i < names.size(); i++) {
@@ -136,6 +139,7 @@ class ClusterTest {
 
     /** Nobody has to trust a single member. */
     @Test
+    @Tag("smoke")
     void aMajoritySignsOneCheckpoint() throws Exception {
         for (String name : List.of("a", "b", "c")) {
             await(name + " signs", () -> signs(current(name)));
@@ -182,6 +186,7 @@ class ClusterTest {
     }
 
     @Test
+    @Tag("smoke")
     void anErasedValueIsSoonGoneFromAllMembers() throws IOException {
         BlockDb db = members.database("a");
         TableName secrets = TableName.of("secrets");

@@ -24,12 +24,14 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Which messages the leader a sends to b and c, and what happens if one of them fails. */
 @Timeout(120)
+@Tag("gate")
 class DirectAppenderTest {
     /** Where Ratis calls a test when a follower gets a request. */
     private static final String RECEIVED = "RaftServerImpl.appendEntries";

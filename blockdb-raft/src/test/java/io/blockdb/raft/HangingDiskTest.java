@@ -39,6 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The syncs of one member do not return. */
 @Timeout(180)
+@Tag("gate")
 class HangingDiskTest {
     /** The watchdog is off, because it would take the lead away too. */
     private static final MemberTimeouts TIMES =

@@ -26,10 +26,12 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The text of {@code LOST_TRANSACTIONS}, for three ledgers of which some have not seen a step. */
+@Tag("gate")
 class LostTransactionsTest {
     /** A sequence that no ledger has. */
     private static final long LOST = 1_000_000;

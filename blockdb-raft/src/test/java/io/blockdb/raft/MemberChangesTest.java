@@ -22,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Members that come, go, and come back. */
 @Timeout(180)
+@Tag("gate")
 class MemberChangesTest {
     @TempDir
     private Path root;

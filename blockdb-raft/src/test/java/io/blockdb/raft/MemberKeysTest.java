@@ -28,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Who adds and retires the keys of members, and what an operator is told. */
 @Timeout(300)
+@Tag("gate")
 final class MemberKeysTest {
     @TempDir
     Path temp;

@@ -23,10 +23,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** All members write at once, so the leader merges their proposals. */
+@Tag("gate")
 class MergedWritesTest {
     /** It is versioned, so a write that is applied twice shows. */
     private static final TableName TABLE = TableName.of("versioned");

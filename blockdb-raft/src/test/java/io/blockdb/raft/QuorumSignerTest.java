@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(120)
+@Tag("gate")
 final class QuorumSignerTest {
     /**
      * A new member serves a moment before its key is introduced. Until the next block, its newest checkpoint is then the one

@@ -27,6 +27,7 @@ import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -36,6 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
  * after an update of Ratis, change the code that its comment names.
  */
 @Timeout(120)
+@Tag("gate")
 class RatisAssumptionsTest {
     /** Each test has its own group. They end together, because that takes a second. */
     private static final List<RecordedRatis> GROUPS = new ArrayList<>();

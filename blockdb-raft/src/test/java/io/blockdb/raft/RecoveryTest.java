@@ -38,6 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A member comes back after a fault, and every write is in the ledger once. */
 @Timeout(180)
+@Tag("gate")
 class RecoveryTest {
 
     private static final TableName ACCOUNTS = TableName.of("accounts");

@@ -44,6 +44,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Member c is replaced. Its new server gets no message of Raft, so the replacement stops between its two steps. */
+@Tag("gate")
 final class ReplacementTest {
     private static final String APPEND = "RaftServerImpl.appendEntries";
     private static final String INSTALL = "RaftServerImpl.installSnapshot";

@@ -43,6 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A member whose part of a group Ratis is still starting. */
 @Timeout(120)
+@Tag("gate")
 final class ReplicationGroupTest {
     /** Holds up the start of its part of a group. */
     private static final class SlowStart extends BaseStateMachine {

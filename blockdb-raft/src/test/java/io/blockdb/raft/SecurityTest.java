@@ -24,12 +24,14 @@ import org.apache.ratis.proto.RaftProtos.GroupListRequestProto;
 import org.apache.ratis.proto.grpc.AdminProtocolServiceGrpc;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Who may use the port for the other members. */
 @Timeout(120)
+@Tag("gate")
 class SecurityTest {
     private static final ClusterSecret SECRET = ClusterSecret.of("0123456789abcdef0123456789abcdef");
     private static final ClusterSecret OTHER = ClusterSecret.of("another secret of thirty-two characters");

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The background work of one member is behind. */
 @Timeout(180)
+@Tag("gate")
 class ThrottledClusterTest {
     @TempDir
     private Path root;

@@ -34,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Heartbeats, and clocks that differ. */
 @Timeout(180)
+@Tag("gate")
 class TimesTest {
     private static final long HOUR_MICROS = TimeUnit.HOURS.toMicros(1);
 

@@ -40,6 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Conditions see rights and erasures once all members are known to be upgraded, and not before. */
 @Timeout(180)
+@Tag("gate")
 class UpgradeTest {
     private static final TableName PEOPLE = TableName.of("people");
     private static final TableName JOBS = TableName.of("jobs");

@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What a transaction over shards depends on: an erasure is a change, and a key counts once. */
@@ -89,6 +90,7 @@ class ConflictsTest extends WithThreeShards {
     }
 
     @Test
+    @Tag("gate")
     void aKeyCountsOnceHoweverOftenItIsScanned() throws IOException {
         WriteBatch keys = new WriteBatch();
         for (int i = 0; i < 1000; i++) {

@@ -43,10 +43,12 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Compares the changes of random histories with a {@link DiffModel}, and also their past states with what has expired since. */
+@Tag("gate")
 class DiffModelTest {
     private static final TableName TABLE = TableName.of("payments");
     private static final long TICK = 10_000_000;

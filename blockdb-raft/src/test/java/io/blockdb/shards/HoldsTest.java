@@ -40,6 +40,7 @@ class HoldsTest extends WithThreeShards {
     }
 
     @Test
+    @Tag("gate")
     void aShardThatHasOnlyPreparedAHoldOrARuleErasesNothing() throws IOException {
         long secret = secret();
         for (Operation protection : List.of(HOLD, new Operation.SetRetention(TABLE, 3600, 0))) {

@@ -33,6 +33,7 @@ import java.util.NavigableMap;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -45,6 +46,7 @@ final class ListingsTest extends WithThreeShards {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("gate")
     void everyCutKeepsItsContent(boolean indexed) throws IOException {
         if (indexed) {
             shards.define(new Operation.CreateIndex(TABLE, "by-n", "n", false));
@@ -67,6 +69,7 @@ final class ListingsTest extends WithThreeShards {
     }
 
     @Test
+    @Tag("gate")
     void aScanCountsOnePageOfEachShard() throws IOException {
         WriteBatch batch = new WriteBatch();
         for (int i = 0; i < 300; i++) {
@@ -85,6 +88,7 @@ final class ListingsTest extends WithThreeShards {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 100})
+    @Tag("gate")
     void aHistoryLeavesOutLargeValues(int countMax) throws IOException {
         List<Integer> lengths = List.of(20_000, 5, 30_000, 40_000, 6, 50_000);
         for (int length : lengths) {

@@ -23,6 +23,7 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -43,6 +44,7 @@ final class MistakesTest extends WithThreeShards {
 
     @ParameterizedTest
     @EnumSource(Fault.class)
+    @Tag("gate")
     void aFaultAtAnyStepLeavesAllOrNothingAsTheClientWasTold(Fault fault) throws Exception {
         for (String step : STEPS) {
             String[] keys = {"0" + step, "1" + step, "2" + step};
@@ -205,6 +207,7 @@ final class MistakesTest extends WithThreeShards {
     }
 
     @Test
+    @Tag("gate")
     void noCutShowsHalfATransactionThoughOneCommitsBeforeEachQuestion() throws IOException {
         AtomicInteger number = new AtomicInteger();
         for (String[] keys : List.of(new String[] {"0a", "1a", "2a"}, new String[] {"2a", "1a", "0a"})) {
@@ -221,6 +224,7 @@ final class MistakesTest extends WithThreeShards {
     }
 
     @Test
+    @Tag("gate")
     void aLockThatHasTimedOutProtectsNothing() throws IOException {
         ShardRouter robbed = shards.router((call, delivery) -> {
             if (call.equals("stamp 1")) {

@@ -48,6 +48,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The rules of two-phase commit, one after the other. */
@@ -384,6 +385,7 @@ final class ProtocolTest extends WithThreeShards {
     }
 
     @Test
+    @Tag("gate")
     void theLimitsOfABatchHoldForAllShardsTogether() throws IOException {
         long entries = shards.entries();
         assertThrows(
@@ -432,6 +434,7 @@ final class ProtocolTest extends WithThreeShards {
     }
 
     @Test
+    @Tag("gate")
     void largePartsEndInDifferentBlocks() throws IOException {
         List<Batch> ends = new ArrayList<>();
         for (String id : List.of("a", "b")) {

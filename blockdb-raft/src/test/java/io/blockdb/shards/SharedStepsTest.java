@@ -27,6 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -100,6 +101,7 @@ final class SharedStepsTest extends WithThreeShards {
     }
 
     @Test
+    @Tag("gate")
     void aRefusalFailsOnlyItsOwnTransaction() throws Exception {
         TableName ruled = TableName.of("ruled");
         shards.define(new Operation.CreateTable(ruled, TablePolicy.VERSIONED, false));
@@ -170,6 +172,7 @@ final class SharedStepsTest extends WithThreeShards {
 
     @ParameterizedTest
     @ValueSource(strings = {"unknown call", "late call", "lost answer", "repeated call", "unknown outcomes"})
+    @Tag("gate")
     void eachTransactionIsWrittenOnceAfter(String fault) throws Exception {
         List<Callable<Object>> late = new ArrayList<>();
         network = (call, delivery) -> {
@@ -244,6 +247,7 @@ final class SharedStepsTest extends WithThreeShards {
     }
 
     @Test
+    @Tag("gate")
     void aFullQueueTakesNoMoreSteps() throws Exception {
         String value = "x".repeat(StepBatcher.STEP_BYTES_MAX - 1000);
         var writes = start(StepBatcher.QUEUE_BYTES_MAX / value.length() + 2, value);

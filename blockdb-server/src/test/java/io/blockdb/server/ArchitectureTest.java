@@ -23,9 +23,11 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks the server's allowed imports, file sizes and visibility. */
+@Tag("gate")
 class ArchitectureTest {
     private static final String ROOT = "io.blockdb.server";
 

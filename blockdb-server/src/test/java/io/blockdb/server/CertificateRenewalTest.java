@@ -21,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A server takes renewed certificates without a signal. {@code MemberCertificatesTest} has the port of the members. */
 @Tag("posix")
+@Tag("gate")
 class CertificateRenewalTest {
     @TempDir
     private Path temp;

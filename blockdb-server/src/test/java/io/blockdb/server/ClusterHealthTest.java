@@ -29,6 +29,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** "Ready" and "healthy" can be relied on. */
 @Timeout(600)
+@Tag("gate")
 class ClusterHealthTest {
     private static final int KEYS = 12;
 

@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -115,6 +116,7 @@ class ServerCommandTest {
     }
 
     @Test
+    @Tag("gate")
     void requiredSecurityRefusesAnOpenAddress() throws Exception {
         Path file = Files.writeString(temp.resolve("s.toml"), "[server]\nrequire_security = true\n");
 

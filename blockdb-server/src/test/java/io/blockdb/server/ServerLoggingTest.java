@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -108,6 +109,7 @@ class ServerLoggingTest {
     }
 
     @Test
+    @Tag("gate")
     void aReadIsRefusedWhileItCannotBeRecorded() throws Exception {
         Path audit = temp.resolve("trail/audit.log");
         ServerLogging logs =
@@ -255,6 +257,7 @@ class ServerLoggingTest {
     }
 
     @Test
+    @Tag("gate")
     void beginsANewFileWhenOneIsFull() throws Exception {
         ServerLogging logs =
                 ServerLogging.start(settings(Map.of("logging.file_size", "64KB", "logging.files_kept", "1")), null);

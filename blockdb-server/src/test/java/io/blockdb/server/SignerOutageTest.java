@@ -26,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Servers whose keys are outside the process, while the signer fails and comes back. */
 @Timeout(600)
+@Tag("gate")
 class SignerOutageTest {
     private static final String WARNED = "blockdb_warning{name=\"not_signed\"} 1";
 

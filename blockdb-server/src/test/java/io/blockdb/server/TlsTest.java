@@ -36,6 +36,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests a server with TLS, using clients of the JDK. */
+@Tag("gate")
 class TlsTest {
     @TempDir
     private Path temp;
@@ -117,7 +118,6 @@ class TlsTest {
 
     /** A usual JVM forbids these versions by itself, and reads that rule only once. So this needs another JVM. */
     @Test
-    @Tag("gate")
     void refusesOlderTlsVersions() throws Exception {
         Path rules = Files.writeString(temp.resolve("java.security"), "jdk.tls.disabledAlgorithms=\n");
         Path log = temp.resolve("log");

@@ -10,6 +10,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
  *
  * <p>The test is in this module because the server has calls too.
  */
+@Tag("gate")
 class WireTest {
     /** Every release ignores what follows the fields that it knows of this message. */
     private static final String MAY_GROW = "message MemberInfo ";

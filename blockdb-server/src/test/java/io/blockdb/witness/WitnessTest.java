@@ -33,6 +33,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class WitnessTest {
@@ -196,6 +197,7 @@ class WitnessTest {
     }
 
     @Test
+    @Tag("gate")
     void keepsWhatItHasShownThroughACrashAtEveryFileOperation() throws Exception {
         List<byte[]> requests = List.of(request(0, 0, 3), request(0, 3, 5));
         assertEquals(5, runUntilItFails(disk, requests).size);

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import software.amazon.awssdk.auth.credentials.AwsCredentials;
@@ -31,6 +32,7 @@ class AwsSettingsTest {
     }
 
     @Test
+    @Tag("gate")
     void theUrlCountsBeforeVariablesAndVariablesBeforeFiles(@TempDir Path home) throws IOException {
         Map<String, String> variables = new HashMap<>(Map.of("HOME", home.toString()));
         assertTrue(assertThrows(

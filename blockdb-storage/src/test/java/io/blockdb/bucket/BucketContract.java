@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What every bucket does. */
@@ -44,6 +45,7 @@ abstract class BucketContract {
     }
 
     @Test
+    @Tag("gate")
     void listsNamesThatNeedEscapingInPages() throws Exception {
         checkListings(newBucket());
     }
@@ -111,6 +113,7 @@ abstract class BucketContract {
     }
 
     @Test
+    @Tag("gate")
     void readsRanges() throws Exception {
         checkRanges(newBucket());
     }

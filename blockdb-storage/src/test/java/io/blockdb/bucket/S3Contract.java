@@ -30,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What a bucket of an S3 server does. */
@@ -117,6 +118,7 @@ abstract class S3Contract extends BucketContract {
     }
 
     @Test
+    @Tag("gate")
     void takesAContinuousBackupAndItsErasures() throws Exception {
         Bucket bucket = Buckets.open(server().url(server().newBucket(true), "a b+c"), S3Server.VARIABLES);
         TableName people = TableName.of("people");

@@ -7,11 +7,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.blockdb.testing.Seed;
 import java.util.Random;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A writer that is infinitely faster than the disk, and stops only at a high backlog. */
+@Tag("gate")
 final class CompactionBacklogTest {
     private static final int FILE_ENTRIES = 60;
     private static final CompactionOptions OPTIONS =

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.function.IntUnaryOperator;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Invariants of every sequence of flushes and compactions, simulated without files. */
@@ -22,6 +23,7 @@ final class CompactionPickerTest {
     private static final int FLUSHES = 150;
 
     @Test
+    @Tag("gate")
     void keepsTheRulesUnderAnyLoad() {
         Random random = Seed.random();
         for (int round = 0; round < Sample.size(6, 12); round++) {
@@ -113,6 +115,7 @@ final class CompactionPickerTest {
     }
 
     @Test
+    @Tag("gate")
     void boundsWhatOneCompactionReadsAndAllRewrite() {
         Random random = Seed.random();
         for (int behind : new int[] {1, 40, 200}) {

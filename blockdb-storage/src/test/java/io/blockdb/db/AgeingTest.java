@@ -30,12 +30,14 @@ import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * The rule of growth: work grows with what was asked for, and never with the age of the ledger. Where the job is the whole
  * ledger, the work is linear. It runs the same operations on a ledger of N days and of 10 N, and compares what they count.
  */
+@Tag("gate")
 class AgeingTest {
     private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
     private static final Path COPY = Path.of("/copy");

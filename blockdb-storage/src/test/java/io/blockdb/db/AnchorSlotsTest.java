@@ -23,6 +23,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -85,6 +86,7 @@ class AnchorSlotsTest {
     }
 
     @Test
+    @Tag("gate")
     void bothFilesSurviveACrashAtEveryWrite() throws IOException {
         try (BlockDb db = open(disk)) {
             sign(db, 1);
@@ -115,6 +117,7 @@ class AnchorSlotsTest {
     }
 
     @Test
+    @Tag("gate")
     void noSetOfDamagedPagesAllowsASecondHistory() throws IOException {
         try (BlockDb db = open(disk)) {
             sign(db, 2);

@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -112,6 +113,7 @@ class AnchorTamperTest {
     }
 
     @Test
+    @Tag("gate")
     void anyEvidenceShowsThatALedgerWasCut() throws IOException {
         for (int blocks = 1; blocks < BLOCKS; blocks++) {
             assertTrue(verify(options(cut(blocks)), VerifyScope.ALL).valid(), "nothing is left that tells");
@@ -173,6 +175,7 @@ class AnchorTamperTest {
     }
 
     @Test
+    @Tag("gate")
     void flippedBitOfAnAnchorIsReportedForTheAnchor() throws IOException {
         String note = new String(disk.content(ANCHOR), UTF_8);
         int signatures = note.indexOf("\n\n");

@@ -19,12 +19,14 @@ import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a check and the health say of a continuous backup is true of all its objects. */
+@Tag("gate")
 class BackupCheckTest {
     /** Adds a bundle of stamps, loose ones, and a list of members. */
     private static BackupScene withFiles(int shards, boolean encrypted) throws IOException {

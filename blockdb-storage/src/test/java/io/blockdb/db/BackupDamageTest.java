@@ -69,6 +69,7 @@ class BackupDamageTest {
 
     @ParameterizedTest
     @CsvSource({"1,false", "2,false", "1,true", "2,true"})
+    @Tag("gate")
     void aWriterRepairsEachObject(int shards, boolean encrypted) throws IOException {
         try (BackupScene scene = new BackupScene(shards, encrypted).withAllKindsOfObjects()) {
             forEachObjectAndHarm(scene, (name, harm) -> {
@@ -118,6 +119,7 @@ class BackupDamageTest {
     }
 
     @Test
+    @Tag("gate")
     void aSalvageGoesOnWithoutAnObjectThatCannotBeRead() throws IOException {
         try (BackupScene scene = new BackupScene(1).withAllKindsOfObjects()) {
             for (String prefix : List.of("packs/final/", "values/packs/final/", "steps/", "values/0/")) {
@@ -154,6 +156,7 @@ class BackupDamageTest {
     }
 
     @Test
+    @Tag("gate")
     void aPackThatFailsHalfWayIsContinuedFromItsSteps() throws IOException {
         try (BackupScene scene = new BackupScene(2, Duration.ZERO, 16 << 20)) {
             scene.settle(scene.backup);
@@ -270,6 +273,7 @@ class BackupDamageTest {
     }
 
     @Test
+    @Tag("gate")
     void afterAllUnlockedObjectsAreDeletedASalvageTakesNewCredentials() throws IOException {
         try (BackupScene scene = new BackupScene(1).withAllKindsOfObjects()) {
             scene.bucket.loseUnlocked(scene.clock.instant());

@@ -35,6 +35,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** An encrypted continuous backup hides its content, refuses changes, and never takes a wrong key for damage. */
+@Tag("gate")
 class BackupEncryptionTest {
     private static String refusal(Executable action) {
         return assertThrows(BackupRefusedException.class, action).getMessage();

@@ -9,11 +9,13 @@ import io.blockdb.db.BackupScene.Secret;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** A backup with many packs is listed in slices. That costs the same at any age, and still finds everything. */
 @Timeout(300)
+@Tag("gate")
 class BackupListingTest {
     private static final Duration ROUND = Duration.ofMinutes(10);
     private static final int ROUNDS_A_DAY = 144;

@@ -277,6 +277,7 @@ class BackupPacksTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("gate")
     void withoutARightOrWithAnOlderMemberItWritesTheFirstFormat(boolean olderMember) throws IOException {
         try (BackupScene scene = new BackupScene(1, BackupScene.LOCK, 3000)) {
             AtomicBoolean older = new AtomicBoolean(olderMember);
@@ -329,6 +330,7 @@ class BackupPacksTest {
     }
 
     @Test
+    @Tag("gate")
     void shardsRestoreToThePointsThatPacksKeep() throws IOException {
         try (BackupScene scene = new BackupScene(2, Duration.ZERO, 1 << 20)) {
             Map<Long, List<Long>> past = new TreeMap<>();
@@ -352,6 +354,7 @@ class BackupPacksTest {
     }
 
     @Test
+    @Tag("gate")
     void aRestoreWaitsForTheBucketAndContinuesAfterAnInterruption() throws IOException {
         try (BackupScene scene = new BackupScene(1, Duration.ZERO, 1 << 20)) {
             for (int round = 0; round < 105; round++) {

@@ -28,6 +28,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -331,6 +332,7 @@ class BackupTest {
     }
 
     @Test
+    @Tag("gate")
     void aCrashAtAnyOperationLeavesABackupOrOneThatTheNextRunCompletes() throws IOException {
         workload.open();
         workload.createTables();
@@ -372,6 +374,7 @@ class BackupTest {
     }
 
     @Test
+    @Tag("gate")
     void crashedFirstRunIsCompleted() throws IOException {
         workload.run();
         MemoryFileSystem counted = files.processCrashClone();

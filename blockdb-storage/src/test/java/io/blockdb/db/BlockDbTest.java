@@ -121,6 +121,7 @@ class BlockDbTest {
 
     /** Pages of any size add up to the whole history, whether it is in the memtable or in SSTables. */
     @Test
+    @Tag("gate")
     void historyIsReadInParts() throws IOException {
         TableName users = TableName.of("users");
         try (BlockDb db = BlockDb.open(directory, OPTIONS.withMemtableSizeLimit(4 << 10))) {
@@ -152,6 +153,7 @@ class BlockDbTest {
     }
 
     @Test
+    @Tag("gate")
     void manyEntriesSurviveFlushes() throws IOException {
         Options small = OPTIONS.withMemtableSizeLimit(64 << 10).withSegmentSize(64 << 10);
         try (BlockDb db = BlockDb.open(directory, small)) {

@@ -38,11 +38,13 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Many values leave the indexes of fields in one step: what that costs, and that no copy stays behind. */
 @Timeout(900)
+@Tag("gate")
 class BulkErasureTest {
     private static final TableName VISITS = TableName.of("visits");
     private static final Path INDEX = Workload.ROOT.resolve("index");

@@ -9,10 +9,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.blockdb.testing.Directories;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The opening of a database whose index must be rebuilt can be cancelled, and the next open completes it. */
+@Tag("gate")
 class CancelledOpeningTest {
     private static final Options SMALL = Options.defaults().withMemtableSizeLimit(16 << 10);
     private static final int ENTRIES = 1_000;

@@ -9,11 +9,13 @@ import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** After a clean close, an open has little to do and does not change the ledger or the keys. */
 @Timeout(120)
+@Tag("gate")
 class CleanCloseTest {
     private static final long REPLAY_MAX = 4 << 20;
 

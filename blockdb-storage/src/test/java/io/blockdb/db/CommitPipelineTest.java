@@ -21,6 +21,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -107,6 +108,7 @@ class CommitPipelineTest {
     }
 
     @Test
+    @Tag("gate")
     void aBlockHasAtMostSixteenMegabytes() throws Exception {
         fixture.holdLeader("first");
         List<FutureTask<Commit>> writes = new ArrayList<>();
@@ -343,6 +345,7 @@ class CommitPipelineTest {
     }
 
     @Test
+    @Tag("gate")
     void writesDuringCloseAreAnsweredOrRefused() throws Exception {
         for (int round = 0; round < 20; round++) {
             CommitFixture racing = new CommitFixture(10);
@@ -393,6 +396,7 @@ class CommitPipelineTest {
     }
 
     @Test
+    @Tag("gate")
     void noWakeUpIsLost() throws Exception {
         CompletableFuture<Commit> last = putAsync("begin");
         List<FutureTask<Integer>> writers = new ArrayList<>();

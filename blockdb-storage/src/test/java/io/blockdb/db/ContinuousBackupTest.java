@@ -31,6 +31,7 @@ import java.util.Random;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 
@@ -143,6 +144,7 @@ class ContinuousBackupTest {
     }
 
     @Test
+    @Tag("gate")
     void restoresTheSameLedgerAndTouchesNothingWhenIdle() throws IOException {
         ContinuousBackup backup = writer(disk, db);
         byte[] large = new byte[3 << 20];
@@ -299,6 +301,7 @@ class ContinuousBackupTest {
     }
 
     @Test
+    @Tag("gate")
     void twoWritersOfOneLedgerTakeTurns() throws IOException {
         List<ContinuousBackup> writers = List.of(writer(disk, db), writer(disk, db));
         List<Secret> secrets = new ArrayList<>();
@@ -339,6 +342,7 @@ class ContinuousBackupTest {
     }
 
     @Test
+    @Tag("gate")
     void afterACrashAtAnyOperationTheBackupCanBeRestoredAndGoesOn() throws IOException {
         Secret old = secret();
         secret();

@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -145,6 +146,7 @@ class CopyDamageTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 2})
+    @Tag("gate")
     void aBackupThatSucceedsRestoresWhateverWasLostOrDamaged(int count) throws IOException {
         create(count);
         backUp(COPY, false);

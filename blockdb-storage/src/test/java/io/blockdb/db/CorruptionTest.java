@@ -29,6 +29,7 @@ import org.junit.jupiter.api.Timeout;
  * tests tagged {@code soak} flip every byte.
  */
 @Timeout(1800)
+@Tag("gate")
 class CorruptionTest {
     private static final int ROUNDS = Sample.size("blockdb.corruption.rounds", 40, 120);
 

@@ -24,11 +24,13 @@ import org.junit.jupiter.api.Timeout;
  * tests tagged {@code soak} try every one.
  */
 @Timeout(900)
+@Tag("gate")
 class CrashTest {
     private static final int ROUNDS = Sample.size("blockdb.crash.rounds", 6, 20);
     private static final long INTERVAL_MILLIS = 3_600_000;
 
     @Test
+    @Tag("smoke")
     void answeredWritesSurvive() throws IOException {
         crash(0, ROUNDS);
     }

@@ -18,9 +18,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A damaged index never causes a wrong answer. It is rebuilt from the ledger, at the latest by the next open. */
+@Tag("gate")
 class DamagedIndexTest {
     private static final Path DATA = Path.of("/data");
     private static final Path INDEX = DATA.resolve("index");

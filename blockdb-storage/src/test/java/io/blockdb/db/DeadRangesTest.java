@@ -28,9 +28,11 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Cursors that jump over deleted and expired keys return the same results as cursors that do not. */
+@Tag("gate")
 class DeadRangesTest {
     private static final TableName QUEUE = TableName.of("queue");
     private static final int KEYS = 6000;

@@ -34,6 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The verifiers in Java, Python and JavaScript judge the same receipts under the same demands. */
+@Tag("gate")
 class DemandsTest {
     private static final String PYTHON = """
             import contextlib, io, sys, verify_receipt

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntFunction;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -78,6 +79,7 @@ class DiffCostTest {
     }
 
     @Test
+    @Tag("gate")
     void theCostFollowsThePeriodOrTheRange() throws IOException {
         int entries = Sample.size("blockdb.diff.entries", 30_000, 100_000);
         int daily = entries / 365;

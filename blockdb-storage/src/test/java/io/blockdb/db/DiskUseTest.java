@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -125,6 +126,7 @@ class DiskUseTest {
     }
 
     @Test
+    @Tag("gate")
     void aBurstAmongSteadyWritesNeitherRaisesNorHidesTheWarning() throws IOException {
         long perDay = 96 * 1400;
         try (BlockDb db = BlockDb.open(Workload.ROOT, options.withSegmentSize(256 << 10))) {

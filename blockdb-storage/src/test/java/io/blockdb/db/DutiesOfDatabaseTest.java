@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -72,6 +73,7 @@ class DutiesOfDatabaseTest {
     }
 
     @Test
+    @Tag("gate")
     void anErasureThatWaitsForTheClockIsPausedUntilNothingIsDue() throws Exception {
         visitTenDaysAgo(1);
         try (BlockDb db = BlockDb.open(Workload.ROOT, options)) {
@@ -86,6 +88,7 @@ class DutiesOfDatabaseTest {
     }
 
     @Test
+    @Tag("gate")
     void aLongRestIsNoProblemWhileNothingIsDue() throws Exception {
         visitTenDaysAgo(30);
         try (BlockDb db = BlockDb.open(Workload.ROOT, options)) {

@@ -219,6 +219,7 @@ class EraseAfterTest {
     }
 
     @Test
+    @Tag("gate")
     void afterACrashTheRestIsErasedAndNothingElse() throws IOException {
         put("held/", 1);
         put("old/", 120);

@@ -29,6 +29,7 @@ import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -231,6 +232,7 @@ class EraseRevisionsTest {
     }
 
     @Test
+    @Tag("gate")
     void aRepetitionAfterACrashAtAnyFileOperationLeavesNoCopy() throws IOException {
         write(120);
         db.close();

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Timeout;
  * soak} try every one.
  */
 @Timeout(900)
+@Tag("gate")
 class ErasureCrashTest {
     private static final int ROUNDS = Sample.size("blockdb.crash.rounds", 6, 20);
     private static final long INTERVAL_MILLIS = 3_600_000;

@@ -38,6 +38,7 @@ import java.util.Random;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -430,6 +431,7 @@ class ErasureInCopiesTest {
     }
 
     @Test
+    @Tag("gate")
     void crashedRepairDoesNotRestoreErasedValues() throws IOException {
         damaged(3, 5);
         Map<String, String> found = findings(files, options);
@@ -464,6 +466,7 @@ class ErasureInCopiesTest {
     }
 
     @Test
+    @Tag("gate")
     void crashedRestoreStillCarriesOutErasures() throws IOException {
         try (BlockDb db = open()) {
             write(db);

@@ -18,6 +18,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -116,6 +117,7 @@ class ErasurePagesTest {
     }
 
     @Test
+    @Tag("gate")
     void aPageReadsNoMoreAtTenTimesTheAge() throws IOException {
         long young = indexPagesRead(erase(2_000, "asked"));
         long old = indexPagesRead(erase(18_000, "asked"));

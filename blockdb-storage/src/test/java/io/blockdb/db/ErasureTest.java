@@ -28,6 +28,7 @@ import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.Lock;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -186,6 +187,7 @@ class ErasureTest {
     }
 
     @Test
+    @Tag("gate")
     void nothingOfAnErasedValueIsLeftInAnyFile() throws IOException {
         List<byte[]> gone = new ArrayList<>();
         List<Commit> puts = new ArrayList<>();
@@ -339,6 +341,7 @@ class ErasureTest {
     }
 
     @Test
+    @Tag("gate")
     void concurrentReadersGetTheValueOrItsErasure() throws Exception {
         int count = 60;
         try (BlockDb db = create()) {

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The smallest and the largest keys, values and numbers. */
+@Tag("gate")
 class ExtremesTest {
     private static final Path DATA = Path.of("/data");
     private static final TableName VERSIONS = TableName.of("versions");

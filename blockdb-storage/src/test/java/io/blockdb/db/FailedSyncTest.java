@@ -7,6 +7,7 @@ import io.blockdb.testing.Sample;
 import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.Timeout;
  * written again. Here the syncs of a workload fail in turn, and the power fails after the next open.
  */
 @Timeout(600)
+@Tag("gate")
 class FailedSyncTest {
     private final Random random = Seed.random();
     private final long seed = random.nextLong();

@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Timeout;
  * {@code soak} tries every one.
  */
 @Timeout(900)
+@Tag("gate")
 class FailingIoTest {
     private static final int ROUNDS = Sample.size("blockdb.failure.rounds", 20, 60);
 

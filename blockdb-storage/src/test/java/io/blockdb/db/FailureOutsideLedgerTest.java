@@ -39,6 +39,7 @@ import org.junit.jupiter.api.Timeout;
  * opened again.
  */
 @Timeout(300)
+@Tag("gate")
 class FailureOutsideLedgerTest {
     private static final Path INDEX = Workload.ROOT.resolve("index");
 

@@ -20,6 +20,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.Timeout;
  * answer, and the answer must be true.
  */
 @Timeout(300)
+@Tag("gate")
 class FailureUnderLoadTest {
     private static final int WRITERS = 8;
     private static final int ROUNDS = Sample.size("blockdb.load.rounds", 6, 25);

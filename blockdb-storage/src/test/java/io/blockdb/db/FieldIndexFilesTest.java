@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The files of indexes: after crashes, after erasures, and when they are damaged. */
+@Tag("gate")
 class FieldIndexFilesTest {
     private static final TableName PEOPLE = TableName.of("people");
     private static final int ENTRIES = 400;

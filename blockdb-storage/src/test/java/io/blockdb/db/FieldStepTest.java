@@ -18,6 +18,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** One block gives an index more entries than fit into its memory. */
@@ -46,6 +47,7 @@ class FieldStepTest {
     }
 
     @Test
+    @Tag("gate")
     void aCrashInTheMiddleOfABlockLosesNothing() throws IOException {
         Random random = Seed.random();
         long mutations = 0;

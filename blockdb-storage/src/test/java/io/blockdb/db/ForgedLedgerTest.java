@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -289,6 +290,7 @@ class ForgedLedgerTest {
     }
 
     @Test
+    @Tag("gate")
     void ledgerRewrittenFromSomeBlock() throws IOException {
         for (int same = 1; same < BLOCKS; same++) {
             MemoryFileSystem forged = rewritten(same, BLOCKS - same + 2);

@@ -36,9 +36,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The stored frame indexes make a read of an old block cheap, and decide nothing. */
+@Tag("gate")
 class FrameIndexesTest {
     private static final Path ROOT = EngineFixture.ROOT;
     private static final Path FRAMES = ROOT.resolve("index/frames");

@@ -15,6 +15,7 @@ import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -104,6 +105,7 @@ class FullDiskTest {
     }
 
     @Test
+    @Tag("gate")
     void diskThatFillsUpLosesNothing() throws IOException {
         for (int room = 500; room < 40_000; room += 1 + random.nextInt(3000)) {
             runFull(new MemoryFileSystem(), room);

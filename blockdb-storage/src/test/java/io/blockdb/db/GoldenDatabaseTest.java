@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -37,6 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
  * deletes, expiry times, and values that are empty, short, long, salted, and more or less compressible. {@code
  * expected.txt} is the output of {@link #dump} at that time.
  */
+@Tag("gate")
 class GoldenDatabaseTest {
     static final TableName VERSIONS = TableName.of("versions");
     static final TableName ERASABLE = TableName.of("erasable");

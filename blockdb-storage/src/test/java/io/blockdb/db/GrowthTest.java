@@ -13,6 +13,7 @@ import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Costs that must not grow with the size of a database, measured at two sizes: pages read, and bytes allocated. */
@@ -79,6 +80,7 @@ class GrowthTest {
     }
 
     @Test
+    @Tag("gate")
     void partOfALongHistoryReadsNoMorePages() throws IOException {
         long few = pagesOfHistory(5_000);
         long many = pagesOfHistory(50_000);
@@ -98,6 +100,7 @@ class GrowthTest {
     }
 
     @Test
+    @Tag("gate")
     void seekReadsNoMorePagesWithManySstables() throws IOException {
         long few = pagesOfFirstKey(10_000);
         long many = pagesOfFirstKey(100_000);

@@ -16,6 +16,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -100,6 +101,7 @@ class IndexDamageTest {
     }
 
     @Test
+    @Tag("gate")
     void crashDuringARebuildLeavesNoDamage() throws IOException {
         disk.corrupt(MANIFEST, random.nextInt(disk.content(MANIFEST).length), 4);
         byte[] damaged = disk.content(MANIFEST);

@@ -18,12 +18,14 @@ import java.util.Random;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Random queries find the same with indexes as a plain filter over all entries, whatever was overwritten, deleted,
  * expired or erased, now and in the past.
  */
+@Tag("gate")
 class IndexedSearchTest {
     private static final TableName TABLE = TableName.of("things");
     private static final List<String> INDEXES =

@@ -30,6 +30,7 @@ import org.junit.jupiter.api.Timeout;
  */
 @Timeout(1800)
 @Tag("posix") // The reader stands still with a file open that the writer must replace.
+@Tag("gate")
 class InterleavedReaderTest {
     /** The writer begins a new database after this many segments, so that the readers have no more to do each time. */
     private static final int SEGMENTS_MAX = 12;

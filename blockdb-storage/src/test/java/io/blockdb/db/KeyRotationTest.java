@@ -34,6 +34,7 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.FutureTask;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -112,6 +113,7 @@ class KeyRotationTest {
     }
 
     @Test
+    @Tag("gate")
     void aCrashAtAnyOperationLeavesAChangeThatTheNextCompletes() throws IOException {
         try (BlockDb db = open(options)) {
             db.put("a".getBytes(UTF_8), new byte[1]);
@@ -175,6 +177,7 @@ class KeyRotationTest {
     }
 
     @Test
+    @Tag("gate")
     void aCrashWhilePreparingLeavesTheOldKeySigning() throws IOException {
         open(options).close();
         Random random = Seed.random();
@@ -280,6 +283,7 @@ class KeyRotationTest {
     }
 
     @Test
+    @Tag("gate")
     void verifiesWhileTheKeyIsChanged() throws Exception {
         try (BlockDb db = open(options)) {
             FutureTask<Void> changing = new FutureTask<>(() -> {

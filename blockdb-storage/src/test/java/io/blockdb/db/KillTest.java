@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  * must be there, also for a reader that was opened before. {@code -Dblockdb.kill.rounds} sets the number of rounds.
  */
 @Timeout(1800)
+@Tag("gate")
 class KillTest {
     private static final int ROUNDS = Sample.size("blockdb.kill.rounds", 1, 4);
 

@@ -12,12 +12,14 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The keys of a large batch are looked for together. That must miss no key of a write-once table, wherever it is. */
 @Timeout(120)
+@Tag("gate")
 class LargeBatchesTest {
     private static final TableName OTHER = TableName.of("other");
     private static final byte[] FIRST = {1};

@@ -17,9 +17,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Reading ahead saves reads, and changes no answer. */
+@Tag("gate")
 class LastBlockCacheTest {
     private static final TableName TABLE = TableName.of("t");
 

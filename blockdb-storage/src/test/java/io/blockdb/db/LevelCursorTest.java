@@ -21,9 +21,11 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A cursor over a level returns the same as a merge of its SSTables. */
+@Tag("gate")
 class LevelCursorTest {
     private static final List<TableName> TABLES = List.of(TableName.of("a"), TableName.of("b"), TableName.of("c"));
 

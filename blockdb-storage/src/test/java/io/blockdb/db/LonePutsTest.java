@@ -22,6 +22,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -63,6 +64,7 @@ class LonePutsTest {
     }
 
     @Test
+    @Tag("gate")
     void givesTheSameAnswersAndBlocksAsABatch() throws Exception {
         try (BlockDb lone = open(disk);
                 BlockDb batched = open(new MemoryFileSystem())) {

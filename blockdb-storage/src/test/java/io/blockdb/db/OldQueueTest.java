@@ -16,11 +16,13 @@ import java.util.Random;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** The deleted and expired keys in the range of a condition neither count nor cost, and every member decides alike. */
 @Timeout(120)
+@Tag("gate")
 class OldQueueTest {
     private static final TableName JOBS = TableName.of("jobs");
 

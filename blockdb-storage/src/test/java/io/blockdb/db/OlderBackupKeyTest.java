@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
@@ -52,6 +53,7 @@ class OlderBackupKeyTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 2})
+    @Tag("gate")
     void aSalvageTakesAllThatWasUploadedBeforeTheChange(int shards) throws IOException {
         try (BackupScene scene = new BackupScene(shards, true).withAllKindsOfObjects()) {
             List<Long> before = scene.blocks();

@@ -26,6 +26,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What one shard decides in two-phase commit. */
@@ -238,6 +239,7 @@ class PartRulesTest {
     }
 
     @Test
+    @Tag("gate")
     void atMost1024PartsAreOpen() throws IOException {
         List<Outcome> outcomes = engine.apply(IntStream.rangeClosed(0, 1024)
                         .mapToObj(i -> prepare("x" + i, new Ask()))

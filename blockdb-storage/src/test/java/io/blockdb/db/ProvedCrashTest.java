@@ -19,9 +19,11 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Crashes, failures and damage of runs never give a false root, and stop nothing but proofs of state. */
+@Tag("gate")
 class ProvedCrashTest {
     private static final int ENTRIES = 1100;
 

@@ -144,6 +144,7 @@ class ProvedTablesTest {
     }
 
     @Test
+    @Tag("gate")
     void answersEqualThoseOfAMap() throws IOException {
         Random random = Seed.random();
         try (BlockDb db = open(files)) {
@@ -219,6 +220,7 @@ class ProvedTablesTest {
     }
 
     @Test
+    @Tag("gate")
     void aPageEndsAfterItsBytes() throws IOException {
         try (BlockDb db = open(files)) {
             createProved(db);
@@ -302,6 +304,7 @@ class ProvedTablesTest {
     }
 
     @Test
+    @Tag("gate")
     void aMemberConfirmsOnlyWhatItHasComputed() throws Exception {
         try (TwoMembers members = new TwoMembers()) {
             BlockDb first = members.first;

@@ -8,11 +8,13 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import io.blockdb.io.MemoryFileSystem;
 import java.io.IOException;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Many reads start a compaction of level 0 before it is full. */
 @Timeout(120)
+@Tag("gate")
 class ReadCompactionTest {
 
     private static final int KEYS = 3000;

@@ -29,6 +29,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What readers see while others write, flush and compact, and when the files that they read are deleted. */
+@Tag("gate")
 class ReadersTest {
     private static final Path DATA = Path.of("/data");
     private static final Path INDEX = DATA.resolve("index");

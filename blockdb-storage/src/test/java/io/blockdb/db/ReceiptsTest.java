@@ -32,6 +32,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Receipts of every kind of entry, checked the way a third party checks them. */
@@ -83,6 +84,7 @@ class ReceiptsTest {
     }
 
     @Test
+    @Tag("gate")
     void everyEntryHasOne() throws Exception {
         try (EngineFixture fixture = EngineFixture.founded()) {
             fill(fixture);
@@ -168,6 +170,7 @@ class ReceiptsTest {
     }
 
     @Test
+    @Tag("gate")
     void aDamagedTreeOrBlockMakesNoReceipt() throws Exception {
         MemoryFileSystem files;
         try (EngineFixture fixture = EngineFixture.founded()) {

@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Repairs of damaged databases: what is rebuilt, what is taken from a copy, what is refused, and what remains lost. */
@@ -150,6 +151,7 @@ class RepairTest {
     }
 
     @Test
+    @Tag("gate")
     void anyBlockIsRepairedFromACopy() throws IOException {
         for (int height = 0; height < frames.size(); height++) {
             MemoryFileSystem good = files.processCrashClone();
@@ -435,6 +437,7 @@ class RepairTest {
     }
 
     @Test
+    @Tag("gate")
     void aCrashAtAnyOperationIsCompletedByTheNextRepair() throws IOException {
         damage(4);
         damage(frames.size() - 3);

@@ -30,6 +30,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -81,6 +82,7 @@ class ReplicaContractTest {
     }
 
     @Test
+    @Tag("gate")
     void theDecisionDependsOnTheLedgerAlone() throws IOException {
         Random random = Seed.random();
         RandomProposals proposals = new RandomProposals(random, 400);

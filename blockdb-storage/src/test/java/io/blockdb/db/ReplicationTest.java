@@ -29,6 +29,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 
@@ -56,6 +57,7 @@ class ReplicationTest {
     }
 
     @Test
+    @Tag("gate")
     void unsyncedBlocksAreReproducedExactly() throws IOException {
         Random random = Seed.random();
         for (int round = 0; round < 12; round++) {
@@ -107,6 +109,7 @@ class ReplicationTest {
     }
 
     @Test
+    @Tag("gate")
     void engineThatReceivedOnlyBlocksDecidesAlike() throws IOException {
         Random random = Seed.random();
         for (int round = 0; round < 10; round++) {

@@ -15,9 +15,11 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Databases that share memory and threads answer as if they had their own, and stay within the common limits. */
+@Tag("gate")
 class ResourcesTest {
     private static final int DATABASES = 4;
     private static final int ENTRIES = 20_000;

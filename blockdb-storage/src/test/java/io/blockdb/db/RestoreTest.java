@@ -23,6 +23,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Restoring backups: what is proved, what is refused, and the state after a crash. */
@@ -193,6 +194,7 @@ class RestoreTest {
     }
 
     @Test
+    @Tag("gate")
     void aCrashAtAnyOperationLeavesNothingOrAllAndTheNextRunCompletes() throws IOException {
         backedUp(true);
         MemoryFileSystem counted = files.processCrashClone();

@@ -28,11 +28,13 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** A round of the verification in the background continues after a restart, and still checks everything. */
 @Timeout(300)
+@Tag("gate")
 class ScrubRestartTest {
     private static final Path ROOT = EngineFixture.ROOT;
     private static final Path SAVED = ROOT.resolve("index/SCRUB");

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What a search tells beside its entries: gaps, groups and chosen fields. */
@@ -152,6 +153,7 @@ class SearchAnswersTest {
     }
 
     @Test
+    @Tag("gate")
     void aPageOfLongGroupsEndsEarly() throws IOException {
         String[] values = new String[3000];
         for (int i = 0; i < values.length; i++) {

@@ -25,6 +25,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What a search costs, with long queries, long values, arrays and a long history. */
@@ -111,6 +112,7 @@ class SearchCostTest {
     }
 
     @Test
+    @Tag("gate")
     void oldRevisionsArePassedOnlyOnce() throws IOException {
         put("other", 4000, i -> "{}");
         update(250);
@@ -126,6 +128,7 @@ class SearchCostTest {
 
     /** Whatever was remembered about old revisions, now and in the past, and whether entries come in memory or in files. */
     @Test
+    @Tag("gate")
     void rememberedRangesHideNothing() throws IOException {
         Random random = Seed.random();
         index("n");
@@ -185,6 +188,7 @@ class SearchCostTest {
     }
 
     @Test
+    @Tag("gate")
     void theTableContinuesInTheOrderOfTheIndex() throws IOException {
         put("k", 20, i -> "{\"a\":" + numbers(i == 0 ? 5000 : 30 - i, i == 0 ? 5001 : 930) + "}");
         index("a");
@@ -226,6 +230,7 @@ class SearchCostTest {
     }
 
     @Test
+    @Tag("gate")
     void pagesOfLongKeysAndFieldsAreShorter() throws IOException {
         String prefix = "k".repeat(50_000);
         put(prefix, 50, i -> "{\"a\":\"" + "x".repeat(i % 7 * 20_000) + "\"}");

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Reads, searches and verifies while another process flushes, compacts and begins segments. */
 @Timeout(1800)
+@Tag("gate")
 class SecondProcessTest {
     private static final TableName TABLE = BusyWriter.TABLE;
     private static final int GROUP = 10;

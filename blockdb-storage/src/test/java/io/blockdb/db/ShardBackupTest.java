@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 
@@ -101,6 +102,7 @@ class ShardBackupTest {
     }
 
     @Test
+    @Tag("gate")
     void ledgersAndCheckpointsEndAtTheCutAndOnlyNewBlocksAreCopied() throws IOException {
         write(20);
         List<Long> cut = heights();
@@ -125,6 +127,7 @@ class ShardBackupTest {
     }
 
     @Test
+    @Tag("gate")
     void aKeyThatIsNewerThanTheCutMovesTheCut() throws IOException {
         List<Long> early = heights();
         shards.get(1).rotateKey();
@@ -143,6 +146,7 @@ class ShardBackupTest {
     }
 
     @Test
+    @Tag("gate")
     void aCrashLeavesTheEarlierBackupOrTheNewOne() throws IOException {
         write(2);
         List<Long> earlier = heights();

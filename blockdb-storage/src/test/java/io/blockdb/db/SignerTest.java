@@ -28,6 +28,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
@@ -127,6 +128,7 @@ class SignerTest {
     }
 
     @Test
+    @Tag("gate")
     void theWorkThatWritersWaitForGoesOnWhileTheSignerHangs() throws Exception {
         TableName table = TableName.of("events");
         try (BlockDb db = open(outside.withCheckpointIntervalMillis(3_600_000))) {
@@ -222,6 +224,7 @@ class SignerTest {
     }
 
     @Test
+    @Tag("gate")
     void aSignerThatHangsHoldsUpFewRequestsAndNoWrite() throws Exception {
         try (BlockDb db = open(outside)) {
             Checkpoint first = db.checkpoint();
@@ -298,6 +301,7 @@ class SignerTest {
     }
 
     @Test
+    @Tag("gate")
     void theKeyMovesBetweenFilesVersionsAndSigners() throws Exception {
         VerifierKey key;
         try (BlockDb db = open(PLAIN)) {

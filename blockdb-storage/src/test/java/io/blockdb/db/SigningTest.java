@@ -32,6 +32,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.DisabledOnOs;
@@ -222,6 +223,7 @@ class SigningTest {
     }
 
     @Test
+    @Tag("gate")
     void receiptsAndCloseDoNotWaitLong() throws IOException, ProofException {
         Options large = options.withSegmentSize(128 << 20).withCheckpointIntervalMillis(3_600_000);
         try (BlockDb db = open(large.withCheckpointIntervalMillis(0))) { // Nothing is read back in the background.
@@ -240,6 +242,7 @@ class SigningTest {
     }
 
     @Test
+    @Tag("gate")
     void checkpointWaitsForRunningSigning() throws IOException, ProofException {
         try (BlockDb db = open(options.withSegmentSize(128 << 20))) {
             putVeryMuch(db);
@@ -314,6 +317,7 @@ class SigningTest {
      * disk.
      */
     @Test
+    @Tag("gate")
     void returnedCheckpointsSurviveEveryCrash() throws IOException {
         disk.createDirectories(OUTSIDE.getParent());
         disk.syncDirectory(OUTSIDE.getParent());

@@ -51,11 +51,13 @@ class SmallHeapTest {
     }
 
     @Test
+    @Tag("gate")
     void millionsOfPendingErasuresFit() throws Exception {
         assertEquals(List.of("found 2000000 pending, and due [1, 3, 5]"), run(ErasureHeapTarget.class, 16));
     }
 
     @Test
+    @Tag("gate")
     void verifyKeepsNoObjectForAnErasure() throws Exception {
         VerifyHeapTarget.fill(temp.resolve("db"), 100_000);
         assertEquals(List.of("valid true", "found 100000 erased"), run(VerifyHeapTarget.class, 32));
@@ -69,6 +71,7 @@ class SmallHeapTest {
     }
 
     @Test
+    @Tag("gate")
     void readingAheadInABackupFits() throws Exception {
         BackupHeapTarget.fill(temp.resolve("db"));
         assertEquals(List.of("found " + BackupHeapTarget.STEPS + " steps"), run(BackupHeapTarget.class, 24));

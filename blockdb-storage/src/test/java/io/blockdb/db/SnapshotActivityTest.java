@@ -19,6 +19,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -194,6 +195,7 @@ class SnapshotActivityTest {
     }
 
     @Test
+    @Tag("gate")
     void changesOfRightsAndKeysAreSentencesWithoutSecrets() throws IOException {
         Principals principals = db.principals();
         principals.add("root", List.of(Grant.of(Role.ADMIN)), "");

@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Random conditions, groups and sums have the answers that SQLite gives. There a field that is missing or of another type
  * is NULL, and money is in cents.
  */
+@Tag("gate")
 class SqliteSearchTest {
     private static final TableName TABLE = TableName.of("payments");
     private static final List<String> TEXTS = List.of("", "a", "ab", "B", "ba", "O'Neil", "zoë");

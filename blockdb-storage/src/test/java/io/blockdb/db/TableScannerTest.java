@@ -24,9 +24,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.zip.CRC32C;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A scan of a table finds all its entries whatever has happened to {@code index/SPANS}, and skips the other tables. */
+@Tag("gate")
 class TableScannerTest {
     private static final Path SPANS = EngineFixture.ROOT.resolve("index/SPANS");
     private static final TableName RARE = TableName.of("rare");

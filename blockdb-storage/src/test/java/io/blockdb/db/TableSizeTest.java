@@ -7,10 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.blockdb.base.TableName;
 import io.blockdb.io.MemoryFileSystem;
 import java.io.IOException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(60)
+@Tag("gate")
 class TableSizeTest {
     private static final TableName SMALL = TableName.of("a small one");
     private static final TableName LARGE = TableName.of("large");

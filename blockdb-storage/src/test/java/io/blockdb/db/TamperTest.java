@@ -122,6 +122,7 @@ class TamperTest {
     }
 
     @Test
+    @Tag("smoke")
     void aBitOfAnyFile() throws IOException {
         flip(ROUNDS);
     }
@@ -158,6 +159,7 @@ class TamperTest {
     }
 
     @Test
+    @Tag("gate")
     void anyFileCutEmptiedOrRemoved() throws IOException {
         for (Path file : files(disk)) {
             int length = disk.content(file).length;
@@ -202,6 +204,7 @@ class TamperTest {
     }
 
     @Test
+    @Tag("gate")
     void anyTwoFilesSwapped() throws IOException {
         List<Path> files = files(disk);
         for (Path one : files) {

@@ -12,9 +12,11 @@ import io.blockdb.testing.Sample;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Indexes, proofs and retention of many tables read the ledger together, and quiet tables cost nothing. */
+@Tag("gate")
 class TenantsTest {
     private static final TableName OTHER = TableName.of("other");
 

@@ -26,9 +26,11 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A new member and a restore fit on a disk of 1.5 times the original's size, however much was erased. */
+@Tag("gate")
 class ThinCopyTest {
     private static final Path MEMBER = Path.of("/member");
     private static final TableName VISITS = TableName.of("visits");

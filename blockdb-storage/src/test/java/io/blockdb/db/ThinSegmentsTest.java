@@ -111,6 +111,7 @@ class ThinSegmentsTest {
     }
 
     @Test
+    @Tag("gate")
     void fourFifthsComeBackAndReceiptsStayTheSame() throws IOException {
         Options options = options(disk).withSegmentSize(400_000);
         filled(options, 1_000, 1_000).close();

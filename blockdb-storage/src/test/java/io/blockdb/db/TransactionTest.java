@@ -28,6 +28,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -438,6 +439,7 @@ class TransactionTest {
 
     /** Many threads move money between few accounts. No snapshot ever shows another total. */
     @Test
+    @Tag("gate")
     void transfersKeepTheTotal() throws Exception {
         int accounts = 5;
         for (int i = 0; i < accounts; i++) {

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Truncates the SSTables of an open database. That must cause an I/O error, and must not end the process. */
 @Tag("no-flags")
+@Tag("gate")
 class TruncatedIndexTest {
     private static final int KEYS = 20_000;
 

@@ -19,12 +19,14 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Random proposals for a table with a unique index. One member applies all of them and publishes late. The other one is
  * opened again, loses or damages its index, and catches up by blocks. Both must decide as a plain model does.
  */
+@Tag("gate")
 class UniqueMembersTest {
     private static final TableName TABLE = TableName.of("u");
     private static final Path INDEX = EngineFixture.ROOT.resolve("index");

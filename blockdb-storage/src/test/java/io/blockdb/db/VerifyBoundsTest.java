@@ -21,9 +21,11 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What verify reads of the ledger, and what its temporary files take of the disk. */
+@Tag("gate")
 class VerifyBoundsTest {
     private static final Path ROOT = EngineFixture.ROOT;
     private static final VerifyProgress QUIET = (done, total, blocks) -> {};

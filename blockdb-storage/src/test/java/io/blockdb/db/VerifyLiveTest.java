@@ -15,11 +15,13 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Verifies an open database while others write, including flushes, compactions and new segments. */
 @Timeout(120)
+@Tag("gate")
 class VerifyLiveTest {
     private static final TableName USERS = TableName.of("users");
 

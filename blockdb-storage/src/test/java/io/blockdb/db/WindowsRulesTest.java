@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -154,6 +155,7 @@ class WindowsRulesTest {
     }
 
     @Test
+    @Tag("gate")
     void aShortReadMakesTheFreeingOfSpaceRetryAndNotPause() throws Exception {
         byte[] large = new byte[200_000];
         random.nextBytes(large);

@@ -24,12 +24,14 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * A database on a machine whose clock is repeatedly set wrong. That has no effect on a running process. A process that
  * starts with a wrong clock may treat entries as expired, but they are visible again once the clock is right.
  */
+@Tag("gate")
 class ClockJumpsTest {
     private static final Path ROOT = Path.of("/data/db");
     private static final TableName TABLE = TableName.of("sessions");

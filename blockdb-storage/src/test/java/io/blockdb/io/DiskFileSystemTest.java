@@ -24,6 +24,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -39,6 +40,7 @@ final class DiskFileSystemTest {
     private Path directory;
 
     @Test
+    @Tag("gate")
     void interruptsUnderLoadDoNotAffectOthers() throws Exception {
         Path file = Files.write(directory.resolve("read"), pattern());
         Random seeds = Seed.random();

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Locks between processes. */
+@Tag("gate")
 final class DiskLockTest {
     private final FileSystem files = new DiskFileSystem();
 

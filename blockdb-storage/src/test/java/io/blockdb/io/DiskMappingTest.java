@@ -98,6 +98,7 @@ final class DiskMappingTest {
     }
 
     @Test
+    @Tag("gate")
     void readersOfACutFileGetAnError() throws Exception {
         for (int round = 0; round < 2; round++) {
             for (Read read : READS) {
@@ -157,6 +158,7 @@ final class DiskMappingTest {
     }
 
     @Test
+    @Tag("gate")
     void readThatFindsTheDamageThrows() throws IOException {
         for (Read read : READS) {
             for (int round = 0; round < 3; round++) {
@@ -211,6 +213,7 @@ final class DiskMappingTest {
     }
 
     @Test
+    @Tag("gate")
     void mappingPrintsNothing() throws Exception {
         assertEquals("", run(DiskProcess.CHRONICLE_FLAGS, "quiet"));
         assertEquals("", run(List.of(), "quiet"));

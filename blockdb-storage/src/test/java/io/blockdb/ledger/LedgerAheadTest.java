@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Zeros written ahead of use: when they are written, how many, and that nothing depends on them. */
@@ -55,6 +56,7 @@ class LedgerAheadTest {
     }
 
     @Test
+    @Tag("gate")
     void zerosFollowWhatWasSyncedInSmallPiecesAndAreTakenBackAtTheEnd() throws IOException {
         try (Ledger ledger = open(128 << 20)) {
             for (int i = 0; i < 4; i++) {

@@ -22,6 +22,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -76,6 +77,7 @@ class LedgerConcurrencyTest {
     }
 
     @Test
+    @Tag("gate")
     void interruptedThreadsAreServedAndKeepTheirFlag(@TempDir Path directory)
             throws IOException, InterruptedException, ExecutionException {
         FileSystem fileSystem = new DiskFileSystem();

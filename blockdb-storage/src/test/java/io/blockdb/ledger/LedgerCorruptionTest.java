@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.SortedMap;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Damage to any byte of any file of a ledger is detected, and newer formats are distinguished from damage. */
@@ -59,6 +60,7 @@ class LedgerCorruptionTest {
     }
 
     @Test
+    @Tag("gate")
     void everyFlippedByteIsDetected() throws IOException {
         write();
         for (String name : fileSystem.list(LedgerFixture.LEDGER)) {
@@ -93,6 +95,7 @@ class LedgerCorruptionTest {
     }
 
     @Test
+    @Tag("gate")
     void flippedByteNeverCausesAWrongAnswer() throws IOException {
         write();
         long entries = 0;
@@ -329,6 +332,7 @@ class LedgerCorruptionTest {
     }
 
     @Test
+    @Tag("gate")
     void impossibleNumbersAreDamageDespiteValidChecksums() throws IOException {
         try (Ledger ledger = fixture.open(fileSystem, 1 << 20)) {
             List<BlockEntry> entries = List.of(

@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.Test;
  * block that was known to be synced exists, the existing blocks are the beginning of the appended ones, and all of them
  * are durable once the ledger is open.
  */
+@Tag("gate")
 class LedgerCrashTest {
     private static final long SEGMENT_SIZE = 1500;
 

@@ -11,9 +11,11 @@ import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Random appends, syncs, reads, closes, failures and crashes, compared with a list of blocks. */
+@Tag("gate")
 class LedgerPropertyTest {
     private final Random random = Seed.random();
     private MemoryFileSystem fileSystem = new MemoryFileSystem();

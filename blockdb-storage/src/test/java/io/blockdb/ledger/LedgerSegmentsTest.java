@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Torn writes and damage in headers, in seals and between segments. */
@@ -137,6 +138,7 @@ class LedgerSegmentsTest extends LedgerTail {
     }
 
     @Test
+    @Tag("gate")
     void lastSegmentWithoutACompleteHeaderIsQuarantined() throws IOException {
         writeSegments(3);
         fileSystem.delete(HEAD);
@@ -163,6 +165,7 @@ class LedgerSegmentsTest extends LedgerTail {
     }
 
     @Test
+    @Tag("gate")
     void aBadHeaderBeforeBlocksIsDamage() throws IOException {
         writeSegments(3);
         byte[] record = fileSystem.content(HEAD);

@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -166,6 +167,7 @@ class LedgerTailTest extends LedgerTail {
     }
 
     @Test
+    @Tag("gate")
     void everythingIsEvidenceAfterACleanClose() throws IOException {
         write(2, 0);
         fixture.open(fileSystem, 1 << 20).close();

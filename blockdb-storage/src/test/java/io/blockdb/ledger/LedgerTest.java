@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Normal operation of a ledger, and rejected calls. */
@@ -176,6 +177,7 @@ class LedgerTest {
     }
 
     @Test
+    @Tag("gate")
     void unreadableBlockIsRefusedBeforeItIsWritten() throws IOException {
         byte[] value = new byte[7 << 20];
         List<BlockEntry> entries = new ArrayList<>();

@@ -27,6 +27,7 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The tree of a ledger: every size and every path, before and after the ledger was closed. */
@@ -45,6 +46,7 @@ class LedgerTreeTest {
     }
 
     @Test
+    @Tag("gate")
     void everySizeUpToSixHundred() throws IOException {
         MemoryFileSystem files = LedgerFixture.newFileSystem();
         try (Ledger ledger = fixture.open(files, 1 << 20)) {
@@ -156,6 +158,7 @@ class LedgerTreeTest {
     }
 
     @Test
+    @Tag("gate")
     void flippedByteNeverCausesAWrongProof() throws IOException {
         MemoryFileSystem whole = sevenHundred();
         assertEquals(
@@ -235,6 +238,7 @@ class LedgerTreeTest {
     }
 
     @Test
+    @Tag("gate")
     void missingTruncatedAndSwappedFilesAreRebuilt() throws IOException {
         MemoryFileSystem whole = sevenHundred();
         for (Path path : treeFiles(whole)) {
@@ -358,6 +362,7 @@ class LedgerTreeTest {
     }
 
     @Test
+    @Tag("gate")
     void readersDuringAppends() throws Exception {
         MemoryFileSystem files = LedgerFixture.newFileSystem();
         try (Ledger ledger = fixture.open(files, 8 << 20)) {

@@ -25,6 +25,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Short frames hold the same blocks as full ones, and tell a torn write from damage as they do. */
@@ -134,6 +135,7 @@ class ShortFrameTest {
     }
 
     @Test
+    @Tag("gate")
     void mixesWithFullFramesOverSegmentsAndReopenings() throws IOException {
         for (int round = 0; round < 4; round++) {
             try (Ledger ledger = fixture.open(fileSystem, 150_000)) {

@@ -15,9 +15,11 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Threads move money between accounts that only locks protect. */
+@Tag("gate")
 final class LocksConcurrencyTest {
     private static final TableName TABLE = TableName.of("accounts");
     private static final int ACCOUNTS = 10;

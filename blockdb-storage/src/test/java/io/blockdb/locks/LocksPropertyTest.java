@@ -12,9 +12,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletionException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Random requests, compared with {@link LockModel}. */
+@Tag("gate")
 final class LocksPropertyTest {
     private static final int OWNERS = 5;
 

@@ -13,11 +13,13 @@ import io.blockdb.testing.Seed;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The rules of a version, its lookups compared with a search through all files, and its edits. */
 final class IndexVersionTest {
     @Test
+    @Tag("gate")
     void findsWhatAWalkOverAllFilesFinds() {
         Random random = Seed.random();
         for (int round = 0; round < 200; round++) {

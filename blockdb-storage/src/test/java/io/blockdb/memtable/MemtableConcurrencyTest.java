@@ -16,6 +16,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.Timeout;
  * One writer, several readers. The key is derived from the sequence number, and the value from both. So a reader knows
  * what it must find, and whether an entry is complete.
  */
+@Tag("gate")
 class MemtableConcurrencyTest {
     private static final int ENTRIES = 250_000;
     private static final int READERS = 3;

@@ -23,6 +23,7 @@ import java.util.NavigableMap;
 import java.util.Random;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Compares a memtable with sorted maps, with random inserts and random moves of open cursors between them. */
@@ -99,6 +100,7 @@ class MemtableOracleTest {
 
     /** The entries of a list often share a key or a node, and split the nodes that were found for later ones. */
     @Test
+    @Tag("gate")
     void prefetchedEntries() throws IOException {
         beginning = letters(new byte[0]);
         for (byte[] alphabet : List.of(new byte[] {0, 'a', -1}, new byte[] {0}, new byte[0])) {

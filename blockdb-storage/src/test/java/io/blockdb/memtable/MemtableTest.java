@@ -21,6 +21,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class MemtableTest {
@@ -121,6 +122,7 @@ class MemtableTest {
     }
 
     @Test
+    @Tag("gate")
     void longAndShortKeysAndValuesShareAPage() throws IOException {
         Random random = Seed.random();
         Memtable memtable = new Memtable();
@@ -185,6 +187,7 @@ class MemtableTest {
     }
 
     @Test
+    @Tag("gate")
     void findsTheNewestOfEachKeyAmongVeryMany() {
         Random random = Seed.random();
         Memtable memtable = new Memtable();

@@ -11,10 +11,12 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Chance rarely fills a node. So these tests choose sequences whose entries stay on low levels. */
+@Tag("gate")
 class SkipListTest {
     private static final int KEYS = 5_000;
 

@@ -141,6 +141,7 @@ class SegmentFileTest {
     }
 
     @Test
+    @Tag("gate")
     void readersFollowEachReplacementAndAForeignLinkKeepsItsBytes(@TempDir Path directory) throws Exception {
         FileSystem files = Environment.system().fileSystem();
         Path path = directory.resolve("1.seg");

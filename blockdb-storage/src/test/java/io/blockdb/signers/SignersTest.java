@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
@@ -142,6 +143,7 @@ class SignersTest {
     }
 
     @Test
+    @Tag("gate")
     void whatVaultSendsIsLimitedAndChecked() throws IOException {
         String address = vault();
         KeyHolder signer = new Signers(PATIENT, SECRET, null, null).at(address);

@@ -8,9 +8,11 @@ import java.nio.charset.StandardCharsets;
 import java.util.Random;
 import net.jpountz.xxhash.XXHash64;
 import net.jpountz.xxhash.XXHashFactory;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Compares the filter's hash with another implementation, and checks its rate of false positives. */
+@Tag("gate")
 final class BloomFilterTest {
     @Test
     void hashesAsSpecified() {

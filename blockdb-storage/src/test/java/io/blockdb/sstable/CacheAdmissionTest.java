@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Reads of a file that is much larger than the cache, which is full. */
@@ -73,6 +74,7 @@ final class CacheAdmissionTest {
     }
 
     @Test
+    @Tag("gate")
     void aFilterThatIsNotCachedHidesNoKey() throws IOException {
         int[] numbers = IntStream.range(0, 2 * KEYS).toArray();
         long[] hashes =

@@ -55,6 +55,7 @@ final class SstableCorruptionTest {
     }
 
     @Test
+    @Tag("gate")
     void everyFlippedByteIsDetected() throws IOException {
         int readAll = 0;
         for (int at = 0; at < good.length; at++) {
@@ -139,6 +140,7 @@ final class SstableCorruptionTest {
 
     @Test
     @Tag("no-flags")
+    @Tag("gate")
     void aMappedFileOfTheDiskThatShrinksDoesNotEndTheProcess(@TempDir Path directory) throws IOException {
         Path path = directory.resolve("000005.sst");
         DiskFileSystem disk = new DiskFileSystem();

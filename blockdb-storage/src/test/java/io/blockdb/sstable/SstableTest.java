@@ -20,10 +20,12 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Point reads and cursors, compared with a {@link java.util.TreeMap}. */
+@Tag("gate")
 final class SstableTest {
     private static final Path FILE = Path.of("/1.sst");
     private static final TableName[] TABLES = {

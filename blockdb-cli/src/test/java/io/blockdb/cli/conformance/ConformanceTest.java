@@ -5,8 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.blockdb.cli.conformance.Driver.CallOutcome;
 import io.blockdb.testing.lies.Responder;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Tag;
 
 /** The verifiers and a server with one ledger. */
+@Tag("gate")
 final class ConformanceTest extends ConformanceContract {
     @Override
     void start(World fresh) throws Exception {

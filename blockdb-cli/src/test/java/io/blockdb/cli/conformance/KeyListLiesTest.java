@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -36,6 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Every set of keys signs every tree, and the verifiers in all three languages judge the checkpoints with one key list.
  * Member a has a prepared key, b and c were removed, and c's key is stolen. The last key is in no list.
  */
+@Tag("gate")
 final class KeyListLiesTest {
     private static final Origin ORIGIN = new Origin("blockdb", LedgerId.parse("ab".repeat(16)));
     private static final List<String> NAMES = List.of("a", "a", "b", "c");

@@ -45,6 +45,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * The owner of a key edits the answer to a question, and seals it again. The command line refuses the file, or claims no more
  * than is true. JavaScript says the same.
  */
+@Tag("gate")
 final class SealedAnswerTest {
     private static final ReadPoint CLOSING = ReadPoint.NOW.time(ClosedBooks.CLOSING.toEpochMilli() * 1000);
     private static final String NOT_PROVED = "The choice of records is not proved";

@@ -59,6 +59,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Compares what each caller sees of random histories with a plain list of all that was done. */
 @Timeout(300)
+@Tag("gate")
 class ActivityModelTest {
     private static final List<TableName> TABLES =
             Stream.of("a", "b", "c").map(TableName::of).toList();

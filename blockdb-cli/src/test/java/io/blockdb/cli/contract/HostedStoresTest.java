@@ -34,6 +34,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The stores that a server is made of keep the contract. */
+@Tag("gate")
 class HostedStoresTest {
     /** A store of a node, which can undo a part of a transaction. */
     abstract static class OfNode extends StoreContract {

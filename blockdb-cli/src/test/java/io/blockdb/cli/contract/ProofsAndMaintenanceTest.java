@@ -45,6 +45,7 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
@@ -160,6 +161,7 @@ class ProofsAndMaintenanceTest {
         }
 
         @Test
+        @Tag("gate")
         void theRevisionsOfARecordAreErasedAndListedInPages() throws Exception {
             TableName table = TableName.of("revised");
             db.define(new Operation.CreateTable(table, TablePolicy.VERSIONED, true));

@@ -18,9 +18,11 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Compares UTF-8 checks and JSON escapes with the JDK and Jackson. */
+@Tag("gate")
 final class ByteTextTest {
     private final long seed = Seed.value();
     private final Random random = new Random(seed);

@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 final class WorkbookTest {
@@ -102,6 +103,7 @@ final class WorkbookTest {
     }
 
     @Test
+    @Tag("gate")
     void aDamagedFileIsNeverMisread() throws IOException {
         Random random = Seed.random();
         byte[] file = Workbooks.of("<si><t>a</t></si>", List.of("000"), row("<c t='s'><v>0</v></c>", number("7", 1)));

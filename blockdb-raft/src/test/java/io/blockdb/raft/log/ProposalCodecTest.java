@@ -34,6 +34,7 @@ import java.io.InputStream;
 import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The bytes of a proposal must not change: members of different releases read each other's entries. */
@@ -278,6 +279,7 @@ class ProposalCodecTest {
     }
 
     @Test
+    @Tag("gate")
     void bytesThatEndEarlyAreRefused() throws IOException {
         refusesEveryBeginning(golden());
         refusesEveryBeginning(encode(conditions()));

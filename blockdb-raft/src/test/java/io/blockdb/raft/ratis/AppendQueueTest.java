@@ -31,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The test plays the leader of a follower whose log has the entries 0 to 3 of term 1. */
 @Timeout(60)
+@Tag("gate")
 class AppendQueueTest {
     private final AtomicInteger handedOver = new AtomicInteger();
     private PatchedGroup group;

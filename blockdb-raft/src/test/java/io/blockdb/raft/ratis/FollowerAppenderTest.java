@@ -22,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A leader and one follower. No heartbeat is due during a test, so none can hide a message that is missing. */
 @Timeout(60)
+@Tag("gate")
 class FollowerAppenderTest {
     private PatchedGroup group;
     private RaftServer.Division leader;

@@ -21,12 +21,14 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The test plays the candidates. The voter knows the members a, b and c, and follows a leader of term 2. */
 @Timeout(60)
+@Tag("gate")
 final class VoteHandlerTest {
 
     private static final TermIndex SAME = TermIndex.valueOf(2, 3);

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** No fault makes a member violate a {@link Rule}. CONTRIBUTING.md lists the properties that choose the cases. */
 @ExtendWith(HookingClassLoader.WithHooks.class)
+@Tag("gate")
 final class RaftRulesTest {
     /** A case whose event does not happen is tried again. */
     private static final int ATTEMPTS = 2;

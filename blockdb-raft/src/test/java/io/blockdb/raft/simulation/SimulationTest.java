@@ -64,6 +64,7 @@ final class SimulationTest {
     }
 
     @Test
+    @Tag("gate")
     void randomHistories() {
         for (int i = 0; i < Sample.size("blockdb.histories", 1_000, 10_000); i++) {
             history(FIRST_SEED + i, Regression.NONE);
@@ -105,6 +106,7 @@ final class SimulationTest {
 
     @ParameterizedTest
     @EnumSource(names = {"JOIN", "REMOVE", "WIPE", "MOVE", "REJOIN", "RECOVER", "CHOOSE"})
+    @Tag("gate")
     void aCrashAtEachPlaceOf(Task task) {
         for (long place = 1, left = 0; left <= 0; place++) {
             World world = formed();

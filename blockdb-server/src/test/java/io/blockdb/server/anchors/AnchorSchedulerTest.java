@@ -35,10 +35,12 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.Predicate;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The schedule and the anchors, with one ledger. */
+@Tag("gate")
 class AnchorSchedulerTest {
     @TempDir
     Path temp;

@@ -22,10 +22,12 @@ import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Generates the manual's lists of settings, routes and metrics. */
+@Tag("gate")
 class ServerReferenceTest {
     private static final Pattern FAMILY = Pattern.compile("# HELP (\\w+) (.*)\n# TYPE \\1 (\\w+)\n((?:\\1.*\n)*+)");
     private static final Pattern LABEL = Pattern.compile("[{,](?!le=|shard=)(\\w+)=\"");

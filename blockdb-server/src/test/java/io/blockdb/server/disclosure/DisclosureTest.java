@@ -47,6 +47,7 @@ import org.slf4j.LoggerFactory;
  * The calls are in {@code requests.txt}. An operation without a call fails the test.
  */
 @Timeout(600)
+@Tag("gate")
 class DisclosureTest {
     private final Logger trail = (Logger) LoggerFactory.getLogger(AuditTrail.LOGGER);
     private final Level usualLevel = trail.getLevel();

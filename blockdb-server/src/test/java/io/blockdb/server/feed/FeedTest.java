@@ -23,6 +23,7 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -75,6 +76,7 @@ final class FeedTest {
     }
 
     @Test
+    @Tag("gate")
     void marksTheLastEntryOfABatchThatEachWatcherGets() throws Exception {
         try (FeedFixture db = FeedFixture.in(directory)) {
             assertMarksBatches(db.database(), request -> db.watch(request, Wire.open()));

@@ -24,6 +24,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
  * reopened. Each must receive every entry that it selected exactly once, in order.
  */
 @Timeout(240)
+@Tag("gate")
 final class ResumeTest {
     private static final TableName VERSIONED = TableName.of("versioned");
     private static final byte[] LAST = "the last of all".getBytes(UTF_8);

@@ -32,12 +32,14 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The feed over three databases that stand for shards. */
 @Timeout(120)
+@Tag("gate")
 class ShardFeedTest {
     private static final int SHARDS = 3;
     private static final Pattern KEY = Pattern.compile("\"key\":\"([^\"]*)\"");

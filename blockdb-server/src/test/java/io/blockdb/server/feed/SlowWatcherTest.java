@@ -19,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests watchers that read slowly or not at all. They must not delay others, use much memory, or lose events. */
 @Timeout(120)
+@Tag("gate")
 final class SlowWatcherTest {
     private static final int BYTES_EACH = 8 << 10;
     private static final int BYTES_IN_ALL = 64 << 10;

@@ -41,6 +41,7 @@ import redis.clients.jedis.exceptions.JedisDataException;
 import redis.clients.jedis.util.SafeEncoder;
 
 /** Every write of HTTP, gRPC and the Redis protocol can name an end user, and the caller stays its author. */
+@Tag("gate")
 class EndUserFacesTest {
     @Nested
     class Alone extends Faces {

@@ -53,11 +53,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What gRPC does with entries on every kind of server. Each test has its own table. */
 abstract class GrpcContract extends GrpcTablesContract {
     @Test
+    @Tag("gate")
     void keysAndValuesAreAnyBytes() throws IOException {
         ByteString key = ByteString.copyFrom(new byte[] {0, -1, '/', '.'});
         ByteString large = ByteString.copyFrom(new byte[3 << 20]).concat(key);
@@ -119,6 +121,7 @@ abstract class GrpcContract extends GrpcTablesContract {
     }
 
     @Test
+    @Tag("gate")
     void aHistoryHasEveryRevisionOnceAndThePastCanBeRead() throws IOException {
         String table = versioned("history");
         String filler = "x".repeat(100_000);
@@ -166,6 +169,7 @@ abstract class GrpcContract extends GrpcTablesContract {
     }
 
     @Test
+    @Tag("gate")
     void aScanShowsOneMomentInManyMessages() {
         String table = versioned("scan");
         client.call(batch(table, 0, 2_500, "v".repeat(200)));
@@ -191,6 +195,7 @@ abstract class GrpcContract extends GrpcTablesContract {
     }
 
     @Test
+    @Tag("gate")
     void aDiffListsAndSums() throws IOException {
         client.call(CreateTableRequest.newBuilder().setName("diff").setPolicy(Policy.POLICY_VERSIONED));
         client.call(batch("diff", 0, 10, "{\"n\":1}"));
@@ -239,6 +244,7 @@ abstract class GrpcContract extends GrpcTablesContract {
     }
 
     @Test
+    @Tag("gate")
     void aSearchListsCountsAndSums() throws IOException {
         String filler = ",\"text\":\"" + "x".repeat(200) + "\"}";
         client.call(batch("find", 0, 1_500, "{\"city\":\"Ba\\\"sel\",\"amount\":0.10" + filler));
@@ -275,6 +281,7 @@ abstract class GrpcContract extends GrpcTablesContract {
     }
 
     @Test
+    @Tag("gate")
     void aStreamOfWritesIsAnsweredInOrderAndKeepsTheOrderOfAKey() {
         String table = versioned("stream");
         Exchange<StreamWriteResponse> stream =
@@ -373,6 +380,7 @@ abstract class GrpcContract extends GrpcTablesContract {
     }
 
     @Test
+    @Tag("gate")
     void aTransactionCommitsWholeOrConflicts() throws Exception {
         String table = versioned("transactions");
         write(put(table, "ada", "100"));

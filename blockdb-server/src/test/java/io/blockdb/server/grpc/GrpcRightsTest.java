@@ -70,6 +70,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
@@ -282,6 +283,7 @@ final class GrpcRightsTest {
     }
 
     @Test
+    @Tag("gate")
     void eachCallerMayDoWhatTheTableSaysAndARefusalIsLoggedAndLeavesNoEntry() throws IOException {
         for (Row row : table) {
             for (Kind kind : Kind.values()) {
@@ -327,6 +329,7 @@ final class GrpcRightsTest {
     }
 
     @Test
+    @Tag("gate")
     void streamsObeyARemoval() throws Exception {
         GrpcClient caller = client.as(token("leaving", Grant.of(Role.READER), Grant.of(Role.WRITER)));
         for (int i = 0; i < 4; i++) {

@@ -60,6 +60,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
@@ -189,6 +190,7 @@ abstract class GrpcTablesContract {
     }
 
     @Test
+    @Tag("gate")
     void aProvedTableProvesThatNothingIsMissing() throws Exception {
         client.call(CreateTableRequest.newBuilder().setName("whole"), CreateTableResponse.parser());
         client.call(batch("whole", 0, 9, "v"), BatchResponse.parser());

@@ -39,6 +39,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -91,6 +92,7 @@ final class GrpcTest extends GrpcContract {
     }
 
     @Test
+    @Tag("gate")
     void aCompressedRequestHasTheSameLimit() throws IOException {
         GrpcClient packing = client.with(CallOptions.DEFAULT.withCompression("gzip"));
         packing.call(put("", "packed", "v".repeat(100_000)));
@@ -134,6 +136,7 @@ final class GrpcTest extends GrpcContract {
     }
 
     @Test
+    @Tag("gate")
     void anErasedValueIsNotAnAbsentKey() throws IOException {
         client.call(CreateTableRequest.newBuilder().setName("erasable").setErasable(true));
         long sequence = client.call(put("erasable", "k", "secret"), PutResponse.parser())

@@ -28,6 +28,7 @@ import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
@@ -115,6 +116,7 @@ class AuthTest {
      * reader of the table people.
      */
     @Test
+    @Tag("gate")
     void everyRouteChecksTheRole() throws IOException {
         server.post("/api/v1/put", "{\"key\":\"k\",\"value\":\"v\"}", bearer("admin"));
         Map<String, String> expected = new LinkedHashMap<>();
@@ -274,6 +276,7 @@ class AuthTest {
     }
 
     @Test
+    @Tag("gate")
     void lockedLoginGetsRetryAfter() throws IOException {
         for (int i = 0; i < 5; i++) {
             assertEquals(
@@ -287,6 +290,7 @@ class AuthTest {
     }
 
     @Test
+    @Tag("gate")
     void anAdminMakesPrincipalsAndTokens() throws IOException {
         String admin = bearer("admin");
         Answer added = server.post(
@@ -390,6 +394,7 @@ class AuthTest {
     }
 
     @Test
+    @Tag("gate")
     void refusalsAreLoggedWithoutSecrets() throws IOException {
         String secret = "a password typed as a name";
         server.get("/api/v1/get/k%0Aforged?_key=" + tokens.get("admin"), bearer("nothing"));

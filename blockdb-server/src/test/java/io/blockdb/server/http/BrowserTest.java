@@ -22,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
  * pictures of the pages.
  */
 @Timeout(120)
+@Tag("gate")
 class BrowserTest {
     private static final Path SAMPLE =
             Path.of("../docs/verify-by-hand").toAbsolutePath().normalize();

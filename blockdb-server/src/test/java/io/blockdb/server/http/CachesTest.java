@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -42,6 +43,7 @@ class CachesTest {
     }
 
     @Test
+    @Tag("gate")
     void everyAnswerSaysWhetherItMayBeKept() throws IOException {
         List<String> pages = List.of("/", "/console", "/docs", "/ledger", "/check", "/openapi.json");
         List<String> checkedEachTime = new ArrayList<>(pages);

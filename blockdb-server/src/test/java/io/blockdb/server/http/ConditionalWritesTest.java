@@ -12,6 +12,7 @@ import java.util.concurrent.FutureTask;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -136,6 +137,7 @@ class ConditionalWritesTest {
 
     /** The other writer's batches have the same length, so they push each put to the expected place of the next one. */
     @Test
+    @Tag("gate")
     void anotherWriterLeavesNoHoleInAChain() throws Exception {
         List<String> batches =
                 IntStream.range(0, 200).mapToObj(n -> step(n, "s" + n, "")).toList();

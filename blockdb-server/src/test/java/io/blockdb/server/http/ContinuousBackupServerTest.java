@@ -35,6 +35,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Servers write a continuous backup into a directory, and say how it is. */
+@Tag("gate")
 class ContinuousBackupServerTest {
     private static final String SECRET = "Ann of Basel";
     private static final int SHARDS = 3;

@@ -165,6 +165,7 @@ class DebeziumTest {
 
     /** The parser reads a long text in pieces of 4,000 characters. Each field comes to lie on such a border. */
     @Test
+    @Tag("gate")
     void longRowsStayWhole() throws IOException {
         List<String> rows = IntStream.range(35_880, 35_970)
                 .mapToObj(length -> row(length, '"' + "x".repeat(length) + '"'))

@@ -20,10 +20,12 @@ import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A server watches both volumes, and says two weeks ahead that one will be full. */
+@Tag("gate")
 class DiskWarningTest {
     private static final long WATERMARK = 128 << 20;
     private static final long PLENTY = 1L << 40;

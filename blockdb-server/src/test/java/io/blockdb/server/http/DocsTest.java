@@ -21,10 +21,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks that the pages are complete, use only files of this server, and comply with their security policies. */
+@Tag("gate")
 class DocsTest {
     private static final Pattern LINK = Pattern.compile("(?:href|src)=\"((?!data:)[^\"#][^\"]*)\"");
     private static final Pattern IMPORT = Pattern.compile("(?:from |=> import\\()\"([^\" ]+)\"[;)]");
@@ -68,6 +70,7 @@ class DocsTest {
     }
 
     @Test
+    @Tag("smoke")
     void pagesLoadOnlyFilesOfThisServerAndObeyTheirPolicy() throws IOException {
         Map<String, Answer> files = files();
         assertTrue(

@@ -13,12 +13,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The routes that erase the revisions of a record, and that list erasures in pages. */
 @Timeout(180)
+@Tag("gate")
 class ErasureRoutesTest {
     @TempDir
     private Path root;

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Evidence files from running servers. */
+@Tag("gate")
 class EvidenceRouteTest {
     private static final String PATH = "/api/v1/evidence?table=";
     private static final Map<String, String> AUTH = Map.of("auth.enabled", "true");

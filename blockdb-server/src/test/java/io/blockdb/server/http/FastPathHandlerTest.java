@@ -15,10 +15,12 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Sends each request twice, and compares the bytes of the answers. A header that repeats its method leads it to Javalin. */
+@Tag("gate")
 class FastPathHandlerTest {
     private static final String JSON = "Content-Type: application/json\r\n";
 

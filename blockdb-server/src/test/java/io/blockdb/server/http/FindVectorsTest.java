@@ -34,6 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@link Query} and the JavaScript client's {@code search}, with which the console adds up, give the same results. */
+@Tag("gate")
 class FindVectorsTest {
     private static final Path VECTORS = Path.of("../blockdb-proof/src/test/resources/vectors/find-v1.json");
     private static final String ZONES =

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -81,6 +82,7 @@ class FormsTest {
     }
 
     @Test
+    @Tag("gate")
     void writesForAnotherLedgerAreRefused() throws IOException {
         String put = "{\"key\":\"d\",\"value\":\"1\"}";
         problem(404, "NotFound", server.post("/api/v1/put?ledger=00", put));
@@ -107,6 +109,7 @@ class FormsTest {
     }
 
     @Test
+    @Tag("gate")
     void errorsHideTheParser() throws IOException {
         for (String body : List.of("{", "{\"key\":\"a\"", "{\"key\":\"a\"}//", "{\"key\":[[", "nothing")) {
             for (String path : List.of("/api/v1/put", "/api/v1/batch", "/verify")) {
@@ -147,6 +150,7 @@ class FormsTest {
     }
 
     @Test
+    @Tag("gate")
     void answersHaveAVaryHeader() throws IOException {
         ok(server.post("/api/v1/put", "{\"key\":\"a\",\"value\":\"1\"}"));
         assertTrue(server.get("/api/v1/get/a").head().contains("Vary: Accept\r\n"));
@@ -164,6 +168,7 @@ class FormsTest {
     }
 
     @Test
+    @Tag("gate")
     void notModifiedAnswerHasTheSameContentType() throws IOException {
         ok(server.post("/api/v1/put", "{\"key\":\"a\",\"value\":\"1\"}"));
         for (String path : List.of("/api/v1/get/a", "/api/v1/get/a?raw=true", "/openapi.json", "/docs")) {

@@ -15,10 +15,12 @@ import java.util.Map;
 import org.eclipse.jetty.http2.Flags;
 import org.eclipse.jetty.http2.frames.FrameType;
 import org.eclipse.jetty.http2.frames.PrefaceFrame;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Speaks HTTP/2 frame by frame, because a client library hides their order. */
+@Tag("gate")
 final class GrpcFlowControlTest {
     @Test
     void aLargerWindowIsAcknowledgedBeforeItIsUsed(@TempDir Path directory) throws IOException {

@@ -31,12 +31,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests what a server reports while it starts, works, fails, runs out of disk space and recovers. */
 @Timeout(120)
+@Tag("gate")
 class HealthTest {
     private static final long PATIENCE_NANOS = 180_000_000_000L;
 

@@ -15,12 +15,14 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.zip.GZIPInputStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks that responses of every length arrive complete, and compressed if the client accepts that. */
 @Timeout(120)
+@Tag("gate")
 class HttpResponseSenderTest {
     @TempDir
     private Path directory;

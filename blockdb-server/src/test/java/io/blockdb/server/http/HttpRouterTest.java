@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -162,6 +163,7 @@ class HttpRouterTest {
     }
 
     @Test
+    @Tag("gate")
     void encodedKeysAreDecodedExactly() throws IOException {
         List<String> keys = List.of(
                 "a/b",
@@ -296,6 +298,7 @@ class HttpRouterTest {
     }
 
     @Test
+    @Tag("gate")
     void pagesShowOneMoment() throws IOException {
         for (int i = 0; i < 10; i++) {
             ok(server.post("/api/v1/put", "{\"key\":\"k" + i + "\",\"value\":\"1\"}"));
@@ -342,6 +345,7 @@ class HttpRouterTest {
     }
 
     @Test
+    @Tag("gate")
     void refusals() throws IOException {
         problem(404, "NotFound", server.get("/nowhere"));
         Answer method = server.get("/api/v1/put");

@@ -189,6 +189,7 @@ class ImportTest {
     }
 
     @Test
+    @Tag("gate")
     void whatIsTooLargeIsLeftToTheCommandLine() throws IOException {
         String query = "table=large&file=a.csv.gz&key=id";
         refused(admin, query, gzip(new byte[300_000]), 413, "blockdb-cli import");
@@ -209,6 +210,7 @@ class ImportTest {
     }
 
     @Test
+    @Tag("gate")
     void aWorkbookNamesItsSheetsAndKeepsToTheLimits() throws IOException {
         String rows = Workbooks.row(Workbooks.text("id"))
                 + Workbooks.row("<c t='s'><v>0</v></c>").repeat(300);

@@ -71,6 +71,7 @@ class LimitsTest {
     }
 
     @Test
+    @Tag("gate")
     void connectionWithAnEndlessHeaderIsClosed() throws IOException {
         try (RunningServer server = new RunningServer(directory.resolve("db"), settings(100, 1));
                 Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
@@ -120,6 +121,7 @@ class LimitsTest {
     }
 
     @Test
+    @Tag("gate")
     void slowRequestDuringAStopIsNotAClientError() throws Exception {
         RunningServer server = new RunningServer(directory.resolve("db"), settings(1, 10));
         try (Socket slow = slowRequestInFlight(server)) {

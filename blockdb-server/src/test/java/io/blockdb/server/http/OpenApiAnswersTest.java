@@ -37,6 +37,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -44,6 +45,7 @@ import org.slf4j.LoggerFactory;
 
 /** Provokes every response in the API description from a running server, and checks that it matches. */
 @Timeout(240)
+@Tag("gate")
 class OpenApiAnswersTest {
     @TempDir
     private Path directory;

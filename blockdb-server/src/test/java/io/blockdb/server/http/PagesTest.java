@@ -17,6 +17,7 @@ import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -68,6 +69,7 @@ class PagesTest {
     }
 
     @Test
+    @Tag("gate")
     void otherPagesCannotUseAStoredPassword() throws IOException {
         try (RunningServer server = closed(Map.of())) {
             for (String page : FOREIGN) {
@@ -167,6 +169,7 @@ class PagesTest {
     }
 
     @Test
+    @Tag("gate")
     void proxyHostIsAcceptedIfConfiguredOrWithALogin() throws IOException {
         try (RunningServer server =
                 new RunningServer(directory.resolve("named"), Map.of("server.allowed_hosts", "DB.example"))) {

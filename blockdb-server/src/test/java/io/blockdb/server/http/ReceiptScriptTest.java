@@ -6,11 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.blockdb.testing.Program;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Runs the browser's check of receipts with the test vectors of LEDGER.md, without a browser. */
 @Timeout(60)
+@Tag("gate")
 class ReceiptScriptTest {
     @Test
     void acceptsAndRefusesWhatTheVectorsSay() throws IOException, InterruptedException {

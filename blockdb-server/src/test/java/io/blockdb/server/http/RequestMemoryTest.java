@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -121,6 +122,7 @@ class RequestMemoryTest {
     }
 
     @Test
+    @Tag("gate")
     void aSearchHoldsNeitherAllValuesThatItReadsNorAllCopiesOfOne(@TempDir Path directory) throws Exception {
         try (TrialServer server = new TrialServer(directory)) {
             RunningServer http = RunningServer.at(server.port());

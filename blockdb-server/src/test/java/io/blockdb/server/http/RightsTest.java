@@ -33,6 +33,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
@@ -240,6 +241,7 @@ class RightsTest {
     }
 
     @Test
+    @Tag("gate")
     void eachCallerMayDoWhatTheTableSaysAndARefusalLeavesNoEntry() throws IOException {
         for (Row row : TABLE) {
             for (Kind kind : Kind.values()) {

@@ -30,12 +30,14 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Imports and ingests random rows with random rights, and compares table, counts and reasons with a model. */
 @Timeout(600)
+@Tag("gate")
 class RowAccountingTest {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final List<String> STRAY = List.of("[{'a': 1}]", "[{\"id\":", "{", "[", "oops", "{\"u\":1}");

@@ -46,6 +46,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Bundles and the checkpoints of all ledgers, from running servers. */
+@Tag("gate")
 class ShardProofsTest {
     private static final String CHECKPOINTS = "/api/v1/ledger/checkpoints";
     private static final TableName TABLE = TableName.of("t");

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Checks that reports cover all shards and name them. */
 @Timeout(400)
+@Tag("gate")
 class ShardReportsTest {
     @TempDir
     private Path root;

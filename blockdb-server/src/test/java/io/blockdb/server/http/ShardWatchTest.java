@@ -20,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The live feed of a cluster with shards, over HTTP. */
 @Timeout(400)
+@Tag("gate")
 class ShardWatchTest {
     private static final int SHARDS = 4;
     private static final String WATCH = "/api/v1/watch";

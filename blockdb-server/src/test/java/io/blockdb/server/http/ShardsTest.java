@@ -19,6 +19,7 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The routes for keys, batches, listings and transactions, on four members of which three lack a shard. */
 @Timeout(600)
+@Tag("gate")
 final class ShardsTest {
     private static final int SHARDS = 4;
     private static final int MEMBERS = 4;

@@ -12,12 +12,14 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.eclipse.jetty.server.HttpConnectionFactory;
 import org.eclipse.jetty.server.Server;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A server stops normally, whatever its clients do. */
 @Timeout(60)
+@Tag("gate")
 final class ShutdownTest {
     private static final String BODY = "{\"key\":\"k\",\"value\":\"v\"}";
     private static final String CONTINUE = "HTTP/1.1 100 Continue\r\n\r\n";

@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  * even if there are more of them than threads.
  */
 @Timeout(120)
+@Tag("gate")
 class StarvedThreadsTest {
     private static final int THREADS = 16;
     private static final int CLIENTS = 3 * THREADS;

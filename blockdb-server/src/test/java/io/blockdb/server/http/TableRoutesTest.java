@@ -26,6 +26,7 @@ import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -137,6 +138,7 @@ class TableRoutesTest {
 
     /** Every route of the server begins with a name that no table can have here. */
     @Test
+    @Tag("gate")
     void noTableHidesARoute() throws IOException {
         try (RunningServer server = server()) {
             for (Description.Operation operation :
@@ -202,6 +204,7 @@ class TableRoutesTest {
 
     /** A table is sent in many parts, whatever its size. */
     @Test
+    @Tag("gate")
     void aLargeTableIsSentWhole() throws IOException {
         Map<String, @Nullable Object> all = new TreeMap<>();
         try (BlockDb db = BlockDb.open(directory.resolve("db"), Options.defaults())) {

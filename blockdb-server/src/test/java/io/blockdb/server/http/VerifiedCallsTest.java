@@ -382,6 +382,7 @@ class VerifiedCallsTest {
     }
 
     @Test
+    @Tag("gate")
     void aCutBetweenACommitAndItsFinishNamesTheTransaction(@TempDir Path directory) throws Exception {
         try (ShardedServers cluster = new ShardedServers(directory, 2, Map.of("server.request_timeout", "600"))) {
             overShards(cluster.member(0), 1);

@@ -17,6 +17,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -131,6 +132,7 @@ class WatchTest {
     }
 
     @Test
+    @Tag("gate")
     void endsWithAnEventWhenTheServerStops() throws IOException {
         try (WatchStream stream = stream("", null)) {
             server.close();
@@ -197,6 +199,7 @@ class WatchTest {
     }
 
     @Test
+    @Tag("gate")
     void browserGetsRetryInstructionsItUnderstands() throws IOException {
         server.close();
         server = new RunningServer(directory.resolve("few"), Map.of("limits.watchers", "0"));

@@ -33,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** One server is the witness of another. */
 @Timeout(240)
+@Tag("gate")
 class WitnessedServerTest {
     @TempDir
     private Path directory;

@@ -11,10 +11,12 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class ChunkedBytesTest {
     @Test
+    @Tag("gate")
     void writtenBytesAreRead() throws IOException {
         Random random = new Random(1);
         for (int round = 0; round < 200; round++) {

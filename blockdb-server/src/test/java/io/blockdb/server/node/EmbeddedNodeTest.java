@@ -172,6 +172,7 @@ class EmbeddedNodeTest {
     }
 
     @Test
+    @Tag("gate")
     void opensAgainAfterAWriteThatFailedHoweverOften() throws IOException {
         open();
         for (int i = 0; i < 3; i++) {
@@ -214,6 +215,7 @@ class EmbeddedNodeTest {
     }
 
     @Test
+    @Tag("gate")
     void provesAgainAfterAFailedWriteOfTheLedgerTree() throws IOException {
         node = EmbeddedNode.open(directory(), options().withMemtableSizeLimit(64 << 10), "n", "localhost:1");
         long opened = node.openings();
@@ -243,6 +245,7 @@ class EmbeddedNodeTest {
     }
 
     @Test
+    @Tag("gate")
     void readsContinueUntilTheDiskAcceptsWrites() throws IOException {
         open();
         put("a");
@@ -259,6 +262,7 @@ class EmbeddedNodeTest {
     }
 
     @Test
+    @Tag("gate")
     void unwritableDatabaseIsServedForReading() throws IOException {
         open();
         put("a");

@@ -33,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Members that prove themselves with certificates. */
 @Timeout(180)
+@Tag("gate")
 class MemberCertificatesTest {
 
     @TempDir

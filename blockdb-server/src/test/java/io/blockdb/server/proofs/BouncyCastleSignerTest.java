@@ -13,8 +13,10 @@ import java.security.Signature;
 import java.security.interfaces.EdECPrivateKey;
 import java.util.List;
 import java.util.ServiceLoader;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("gate")
 class BouncyCastleSignerTest {
     @Test
     void theServerOffersIt() {

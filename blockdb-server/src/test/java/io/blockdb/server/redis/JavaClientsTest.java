@@ -28,6 +28,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -161,6 +162,7 @@ class JavaClientsTest {
     @EnumSource(
             value = ProtocolVersion.class,
             names = {"RESP2", "RESP3"})
+    @Tag("gate")
     void lettuceReadsWritesAndListens(ProtocolVersion protocol) throws Exception {
         RedisClient client = RedisClient.create(RedisURI.create("redis://127.0.0.1:" + server.port()));
         client.setOptions(ClientOptions.builder().protocolVersion(protocol).build());

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Sends the same random commands to a real Redis, which this test starts on a loopback port, and compares the replies.
  * {@code -Dblockdb.seed} repeats a run.
  */
+@Tag("gate")
 class OracleTest {
     private static final int ROUNDS = Integer.getInteger("blockdb.redis.rounds", 1_500);
     private static final List<String> KEYS = List.of("a", "b", "c", "key:1", "key:2", "[x]", "n", "m");

@@ -16,11 +16,13 @@ import java.util.StringJoiner;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The order of pipelined writes that wait or are refused, and pipelines that are sent before any reply is read. */
+@Tag("gate")
 class PipelineTest {
     private static RedisFixture server;
 

@@ -14,10 +14,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Keys expire by the clock, also after a block from the future. */
+@Tag("gate")
 class RedisClockTest {
     @Test
     void aBlockFromTheFutureMovesNoExpiry(@TempDir Path directory) throws IOException {

@@ -83,6 +83,7 @@ class RedisLimitsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"SUBSCRIBE", "PSUBSCRIBE", "WATCH", "GET"})
+    @Tag("gate")
     void whatAClientKeepsIsLimited(String command) throws IOException {
         try (RespClient client = connect();
                 RespClient other = connect()) {
@@ -100,6 +101,7 @@ class RedisLimitsTest {
     }
 
     @Test
+    @Tag("gate")
     void namesAreCounted() throws IOException {
         try (RespClient client = connect()) {
             assertEquals("+OK", client.ask("CLIENT", "SETINFO", "LIB-NAME", "n".repeat(BUDGET / 6)));
@@ -151,6 +153,7 @@ class RedisLimitsTest {
     }
 
     @Test
+    @Tag("gate")
     void aSlowPatternCostsItsSubscriberTheConnection() throws IOException {
         String channel = "a".repeat(60_000);
         try (RespClient slow = connect();

@@ -9,9 +9,11 @@ import io.blockdb.service.MemoryBudget;
 import io.blockdb.testing.Seed;
 import java.nio.ByteBuffer;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Compares a reply of several pages with a plain text. */
+@Tag("gate")
 final class RedisReplyTest {
     private final long seed = Seed.value();
     private final Random random = new Random(seed);

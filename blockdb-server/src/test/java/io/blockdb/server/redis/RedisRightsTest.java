@@ -22,6 +22,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,6 +33,7 @@ import org.slf4j.LoggerFactory;
 
 /** Goes through every command as every kind of caller, and withdraws rights at the worst moments. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("gate")
 class RedisRightsTest {
     /** What a command needs, and who has that. */
     private enum Need {

@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests who may do what over the Redis protocol, with the principals of the database. */
+@Tag("gate")
 class RedisSecurityTest {
     private static final int ROUNDS = 1000;
     private static final String WRONG = "-WRONGPASS invalid username-password pair or user is disabled.";

@@ -20,6 +20,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
@@ -341,6 +342,7 @@ class RedisServerTest {
     }
 
     @Test
+    @Tag("gate")
     void anErasureReachesTheCopiesThatExpireMade() throws IOException {
         String secret = "born-on-the-third-of-May";
         try (RespClient client = server.connect()) {

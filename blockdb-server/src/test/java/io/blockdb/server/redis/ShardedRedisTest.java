@@ -6,6 +6,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The same commands, on a member with three shards. */
+@Tag("gate")
 class ShardedRedisTest extends RedisServerTest {
     @Override
     Map<String, String> settings() throws IOException {

@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -251,6 +252,7 @@ class CallerAuthenticatorTest {
     }
 
     @Test
+    @Tag("gate")
     void successfulLoginClearsMistakes() throws IOException {
         for (int i = 0; i < 20; i++) {
             principals.add("person" + i, List.of(), PASSWORD.toCharArray(), ROUNDS, "");
@@ -269,6 +271,7 @@ class CallerAuthenticatorTest {
     }
 
     @Test
+    @Tag("gate")
     void mistakesExpire() throws IOException {
         for (int i = 0; i < 100; i++) {
             refused(basic("mistyped" + i, PASSWORD));
@@ -280,6 +283,7 @@ class CallerAuthenticatorTest {
     }
 
     @Test
+    @Tag("gate")
     void ownAccountDoesNotHelpToGuessOtherPasswords() throws IOException {
         for (int i = 0; i < 12; i++) {
             refused(basic("name" + i, PASSWORD));
@@ -296,6 +300,7 @@ class CallerAuthenticatorTest {
     }
 
     @Test
+    @Tag("gate")
     void guessingFromManyAddressesLocksThePrincipal() {
         for (int i = 0; i < 60; i++) {
             String source = "198.51.100." + i;

@@ -39,6 +39,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
@@ -153,6 +154,7 @@ class SingleSignOnTest {
     }
 
     @Test
+    @Tag("gate")
     void unknownKeysCauseOneFetchAndAWithdrawnKeyEndsItsTokens() throws Exception {
         String old = provider.token(claims());
         assertEquals(ada, admit(old).principal());
@@ -393,6 +395,7 @@ class SingleSignOnTest {
     }
 
     @Test
+    @Tag("gate")
     void aProviderWithoutTlsOrWithAnotherNameIsRefused() {
         for (String issuer : List.of("http://login.example.org", "http://127.0.0.1.example.org", "login.example.org")) {
             assertFails(IllegalArgumentException.class, "https://", () -> config(Map.of("auth.oidc.issuer", issuer)));

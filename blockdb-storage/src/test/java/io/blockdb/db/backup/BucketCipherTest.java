@@ -12,6 +12,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Arrays;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -41,6 +42,7 @@ class BucketCipherTest {
 
     @ParameterizedTest
     @ValueSource(ints = {8192, 8200})
+    @Tag("gate")
     void anObjectThatIsCutAnywhereIsRefused(int length) {
         byte[] object = cipher.encrypt("name", 1, new byte[length]);
         for (int cut = HEAD + 16 + 4; cut < object.length; cut++) {

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -69,6 +70,7 @@ class LagTest {
 
     @ParameterizedTest
     @ValueSource(longs = {10_000, 50_000, 200_000})
+    @Tag("gate")
     void theLagSettlesAtAFewSeconds(long entriesPerSecond) {
         speed = entriesPerSecond;
         assertCatchesUpUnderLoad();
@@ -108,6 +110,7 @@ class LagTest {
     }
 
     @Test
+    @Tag("gate")
     void aBacklogFromBeforeTheOpenShrinks() {
         head = 60 * speed;
         lag = open();
@@ -122,6 +125,7 @@ class LagTest {
     }
 
     @Test
+    @Tag("gate")
     void aFailedDutyDelaysNobody() {
         failed = true;
         assertEquals(0, load(20));
@@ -141,6 +145,7 @@ class LagTest {
     }
 
     @Test
+    @Tag("gate")
     void aDutyThatHangsSoonDelaysNobody() {
         load(10);
         speed = 0;

@@ -3,6 +3,7 @@ package io.blockdb.db.duty;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -38,6 +39,7 @@ class WriteThrottleTest {
 
     @ParameterizedTest
     @ValueSource(doubles = {2, 20, 100})
+    @Tag("gate")
     void delaysGrowGraduallyUntilTheWriterIsAsSlowAsTheDisk(double megabytesPerSecond) {
         throttle.setSource("disk", () -> 2 * unwritten / STALL_BYTES - 1);
         double sustained = BATCH_BYTES / megabytesPerSecond - BATCH_MICROS;

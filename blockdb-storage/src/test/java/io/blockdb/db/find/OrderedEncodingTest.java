@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The order of encoded values is the order of the values. */
@@ -35,6 +36,7 @@ class OrderedEncodingTest {
     }
 
     @Test
+    @Tag("gate")
     void numbers() {
         List<BigDecimal> numbers = new ArrayList<>(List.of(BigDecimal.ZERO, BigDecimal.ONE, BigDecimal.TEN));
         for (long each : new long[] {Long.MIN_VALUE, Long.MIN_VALUE + 1, -100, -99, -10, 99, 100, Long.MAX_VALUE}) {

@@ -13,9 +13,11 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A list of spans never loses a sequence, and stays small. */
+@Tag("gate")
 class SpanListTest {
     private static List<Span> spansOf(SpanList list) {
         List<Span> spans = new ArrayList<>();

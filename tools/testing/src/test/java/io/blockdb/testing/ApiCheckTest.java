@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -111,6 +112,7 @@ public class ApiCheckTest {
     }
 
     @Test
+    @Tag("gate")
     void aNewTypeInsideAReleasedInternalTypeIsRefused() throws IOException {
         Files.write(folder.resolve("released.txt"), ApiListing.of(Part.class));
         List<Class<?>> types = List.of(Part.class, Part.Listener.class);

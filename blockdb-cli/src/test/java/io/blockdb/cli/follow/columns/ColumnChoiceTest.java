@@ -14,6 +14,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Which columns of the log a choice shows, after migrations that the follower has not seen. */
@@ -61,6 +62,7 @@ class ColumnChoiceTest {
     }
 
     @Test
+    @Tag("gate")
     void noMigrationsShowAHiddenColumn() throws IOException {
         Random random = Seed.random();
         for (int round = 0; round < 5_000; round++) {

@@ -278,11 +278,11 @@ class FollowRowsTest extends FollowFixture {
         says(0, "Recorded 3", follow("--once --events t"));
         query("INSERT INTO t VALUES (4, 'sent'); DELETE FROM t WHERE id = 4; TRUNCATE t");
         query("INSERT INTO t VALUES (1, 'again'), (5, 'first'); UPDATE t SET v = 'second' WHERE id = 5");
-        says(0, "Recorded 2", follow("--once"));
+        says(0, "Recorded 3", follow("--once"));
         assertEquals(List.of("{\"id\":4,\"v\":\"sent\"}"), history(client, "public.t", "4"));
         has("\"updated_event\":{\"public.t\":[\"5\"]},\"reused_event_key\":{\"public.t\":[\"1\"]}", recorded("commit"));
-        says(1, "in 2 rows", follow("--check"));
+        says(1, "in 1 row", follow("--check"));
         query("DELETE FROM t WHERE id = 1; UPDATE t SET v = 'first'; ALTER TABLE t ADD n int");
-        says(0, "Not checked: 4 events that only the ledger has", follow("--check"));
+        says(0, "Not checked: 5 events that only the ledger has", follow("--check"));
     }
 }

@@ -53,7 +53,7 @@ final class CheckReport {
 
     void add(Outcome outcome, RowKey key) {
         if (counts.merge(outcome, 1L, Long::sum) <= LISTED_MAX && (outcome.differs() || outcome == Outcome.ERASED)) {
-            listed.put(key, outcome);
+            listed.put(state.table(key.table()).events() ? key.inSource() : key, outcome);
         }
     }
 
@@ -100,7 +100,7 @@ final class CheckReport {
             remarks.add("Not followed: " + unfollowed.someOthers());
         }
         if (hasChangedEvent()) {
-            remarks.add("No repair changes an event. Insert it again under a new key, and then delete the old row");
+            remarks.add("No repair changes an event. It records the row as a further event under that key");
         }
         if (count(Outcome.HASHED) > 0) {
             remarks.add(
@@ -154,7 +154,7 @@ final class CheckReport {
             out.line("✗ The rows match, but the history may lack changes. --repair records that");
         } else {
             out.line("✗ The ledger differs from PostgreSQL in " + CountFormat.format(differences(), "row")
-                    + (hasChangedEvent() ? "" : ". --repair writes what PostgreSQL has"));
+                    + ". --repair writes what PostgreSQL has");
         }
         List<String> lines = new ArrayList<>();
         listed.forEach((key, outcome) -> lines.add(word(outcome) + ": " + key));

@@ -22,15 +22,17 @@ import org.jspecify.annotations.Nullable;
 final class LedgerOverlay implements RowStore {
 
     private static final long BYTES_MAX = 64 << 20;
+    private static final long PAGES_WEIGHT_MAX = 8 << 20;
     private static final int BYTES_OF_OBJECTS = 64;
 
     private final Moment moment;
     private final RemoteDatabase server;
     private final Map<RowKey, StoredRow> changed = new LinkedHashMap<>();
 
-    /** The last page of the moment that was read ahead. */
-    private Map<RowKey, StoredRow> page = Map.of();
+    /** The last pages of the moment that were read ahead. An event under a reused key needs several. */
+    private final Map<RowKey, StoredRow> pages = new HashMap<>();
 
+    private long pagesWeight;
     private Position position;
     private long bytes;
     private long changes;
@@ -93,13 +95,20 @@ final class LedgerOverlay implements RowStore {
     @Override
     public StoredRow get(RowKey key, Supplier<Stream<RowKey>> upcoming) throws IOException {
         if (inMemory(key) == null) {
-            page = StoredRow.readAhead(server, moment.cut(), key, upcoming.get());
+            if (pagesWeight > PAGES_WEIGHT_MAX) {
+                pages.clear();
+                pagesWeight = 0;
+            }
+            StoredRow.readAhead(server, moment.cut(), key, upcoming.get()).forEach((found, stored) -> {
+                pages.put(found, stored);
+                pagesWeight += found.weight() + stored.bytes();
+            });
         }
         return Objects.requireNonNull(inMemory(key));
     }
 
     private @Nullable StoredRow inMemory(RowKey key) {
-        return changed.getOrDefault(key, page.get(key));
+        return changed.getOrDefault(key, pages.get(key));
     }
 
     @Override

@@ -107,12 +107,16 @@ final class LedgerWriter implements RowStore {
         }
     }
 
-    /** The position in the ledger is not the one that this writer knows. A new writer can go on from there. */
+    /** The ledger is not as this writer knows it. A new writer can go on from there. */
     static final class OvertakenException extends IOException {
         private static final long serialVersionUID = 1L;
 
         OvertakenException(RefusedException cause) {
             super("an answer of BlockDB was lost, or somebody else writes to the follower's tables", cause);
+        }
+
+        OvertakenException(RowKey taken) {
+            super("somebody else has written " + taken + ", which was meant for an event");
         }
     }
 
@@ -154,13 +158,11 @@ final class LedgerWriter implements RowStore {
     private void predict(Part part) {
         Map<RowKey, Recent> after = new HashMap<>();
         for (RowWrite row : part.rows()) {
-            if (row.mode() != RowWrite.Mode.EVENT) {
-                Write write = row.resolve(guess(row.key()), guess(row.origin()), new Notes());
-                if (write != null) {
-                    StoredRow stored = StoredRow.of(StoredRow.PENDING, write.value());
-                    after.put(row.key(), new Recent(stored, !stored.erased()));
-                    recentWeight += row.weight();
-                }
+            Write write = row.resolve(guess(row.key()), guess(row.origin()), new Notes());
+            if (write != null) {
+                StoredRow stored = StoredRow.of(StoredRow.PENDING, write.value());
+                after.put(row.key(), new Recent(stored, !stored.erased()));
+                recentWeight += row.weight();
             }
         }
         recent.putAll(after);
@@ -449,7 +451,8 @@ final class LedgerWriter implements RowStore {
      * @param pending what the request writes before this batch; gets the rows of this one
      */
     private BulkCalls.Batch resolve(
-            Batch batch, @Nullable Position before, @Nullable Long expected, Map<RowKey, StoredRow> pending) {
+            Batch batch, @Nullable Position before, @Nullable Long expected, Map<RowKey, StoredRow> pending)
+            throws OvertakenException {
         Position next = batch.last().position();
         List<Write> writes = new ArrayList<>(List.of(put(name.position(), Position.KEY, next.toJson(), expected)));
         List<Write> records = new ArrayList<>();
@@ -458,6 +461,9 @@ final class LedgerWriter implements RowStore {
             Notes notes = part.notes().copy();
             Map<RowKey, StoredRow> written = new LinkedHashMap<>();
             for (RowWrite row : part.rows()) {
+                if (row.mode() == RowWrite.Mode.EVENT && known.apply(row.key()).exists()) {
+                    throw new OvertakenException(row.key());
+                }
                 Write write = row.resolve(known.apply(row.key()), known.apply(row.origin()), notes);
                 if (write != null) {
                     writes.add(write);

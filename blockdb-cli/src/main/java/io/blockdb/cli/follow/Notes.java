@@ -15,7 +15,9 @@ final class Notes {
         DOUBTFUL("the row before a change is unknown, so the change is marked."
                 + " REPLICA IDENTITY FULL on the table and its partitions avoids nearly all marks"),
         UPDATED_EVENT("an event was updated, and the ledger keeps its first value"),
-        REUSED_EVENT_KEY("the ledger has another event under this key. To record this one, insert it under a new key");
+        REUSED_EVENT_KEY(
+                "the ledger has an earlier event under this key, so this one is under KEY%%2, KEY%%3 or the next"
+                        + " free number");
 
         final String meaning;
 

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -90,6 +91,38 @@ record RowJudge(StampWatcher watcher, RowStore store, Supplier<Stream<RowKey>> u
             return Verdict.SAME;
         }
         return target.keysMayRepeat() ? unknown(key) : corrected(key, null);
+    }
+
+    /**
+     * The first use of an event's key that has no record. Uses have no holes, so a bisection finds it.
+     *
+     * @param pending the keys that are about to be written
+     */
+    RowKey freeEventKey(RowKey key, Predicate<RowKey> pending) throws IOException {
+        long taken = 0;
+        long free = 1;
+        while (isTaken(key, free, pending)) {
+            taken = free;
+            free *= 2;
+        }
+        while (free - taken > 1) {
+            long middle = (taken + free) >>> 1;
+            if (isTaken(key, middle, pending)) {
+                taken = middle;
+            } else {
+                free = middle;
+            }
+        }
+        return key.forUse(free);
+    }
+
+    private boolean isTaken(RowKey key, long use, Predicate<RowKey> pending) throws IOException {
+        // A sequence that was set back repeats the next keys too.
+        Supplier<Stream<RowKey>> next = () -> upcoming.get()
+                .filter(other -> other.table().equals(key.table()))
+                .map(other -> other.forUse(use));
+        RowKey candidate = key.forUse(use);
+        return pending.test(candidate) || store.get(candidate, next).exists();
     }
 
     private static Verdict corrected(RowKey key, byte @Nullable [] row) {

@@ -18,7 +18,7 @@ record RowWrite(RowKey key, byte @Nullable [] value, RowKey origin, Mode mode) {
         INSERT,
         /** The key's record may be that of another row. An erased one stays. */
         UNCERTAIN,
-        /** Any record stays. */
+        /** The key was chosen because it has no record. */
         EVENT
     }
 
@@ -29,10 +29,6 @@ record RowWrite(RowKey key, byte @Nullable [] value, RowKey origin, Mode mode) {
     /** Returns the write for the records under the key and the origin, or null if nothing may be written. */
     @Nullable
     Write resolve(StoredRow stored, StoredRow atOrigin, Notes notes) {
-        if (mode == Mode.EVENT && stored.exists()) {
-            notes.add(Notes.Kind.REUSED_EVENT_KEY, key);
-            return null;
-        }
         if ((value != null && atOrigin.erased()) || (stored.erased() && mode != Mode.REPLACE)) {
             notes.add(Notes.Kind.WITHHELD, key);
             return stored.erased() ? null : write(StoredRow.WITHHELD, stored);

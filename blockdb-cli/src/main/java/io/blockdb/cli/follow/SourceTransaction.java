@@ -281,14 +281,24 @@ final class SourceTransaction {
         }
     }
 
-    /** An event replaces no record, so it needs no judgement. The value of an update is null. */
+    /**
+     * An event replaces no record. The position keeps a replay from coming here, and a chunk follows the inserts that it has seen. So
+     * each insert is a new event, even if its key has an equal or an erased one.
+     *
+     * @param value null for an update
+     */
     private void addEvent(RowKey key, RowFormat format, RowFormat.@Nullable Value value) throws IOException {
-        makeRoom(key.weight() + (value == null ? 0 : value.json().length));
+        makeRoom(2 * key.weight() + (value == null ? 0 : value.json().length));
         modes.put(key.table(), RowWrite.Mode.EVENT);
-        if (value == null || effect.find(key, null) != null) {
-            effect.notes().add(value == null ? Notes.Kind.UPDATED_EVENT : Notes.Kind.REUSED_EVENT_KEY, key);
-        } else {
-            put(key, format, value, key, true);
+        if (value == null) {
+            effect.notes().add(Notes.Kind.UPDATED_EVENT, key);
+            return;
+        }
+        RowKey free = judge.freeEventKey(key, effect::touches);
+        put(free, format, value, free, true);
+        if (!free.equals(key)) {
+            effect.notes().add(Notes.Kind.REUSED_EVENT_KEY, key);
+            refresh(key);
         }
     }
 

@@ -2,11 +2,15 @@ package io.blockdb.cli.follow;
 
 import io.blockdb.base.TableName;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 
 /** Compares the rows of one table with their records, for a repair and for the check. */
 record TableComparison(RowStore store, TableName table, boolean events) {
@@ -41,11 +45,52 @@ record TableComparison(RowStore store, TableName table, boolean events) {
     }
 
     void compare(RowFormat format, Map<RowKey, List<Cell>> rows, Listener listener) throws IOException {
+        if (events) {
+            compareEvents(format, rows, listener);
+            return;
+        }
         store.lookUp(List.copyOf(rows.keySet()), (key, stored) -> {
             List<Cell> row = Objects.requireNonNull(rows.get(key));
             RowFormat.Value value = format.value(row, Map.of());
             listener.found(outcome(format, row, value, stored), key, value, stored);
         });
+    }
+
+    /**
+     * A row may be any of the events under its key, because a restore brings back an earlier one. If it is none of them, the
+     * listener gets the first free key. If it may be an erased one, the listener gets that.
+     */
+    private void compareEvents(RowFormat format, Map<RowKey, List<Cell>> rows, Listener listener) throws IOException {
+        Map<RowKey, RowStore.Row> erased = new HashMap<>();
+        Set<RowKey> incomplete = new HashSet<>();
+        List<RowKey> keys = List.copyOf(rows.keySet());
+        for (long use = 1; !keys.isEmpty(); use++) {
+            long nextUse = use + 1;
+            List<RowKey> next = new ArrayList<>();
+            store.lookUp(keys, (key, stored) -> {
+                RowKey first = key.inSource();
+                List<Cell> row = Objects.requireNonNull(rows.get(first));
+                RowFormat.Value value = format.value(row, Map.of());
+                Outcome outcome = outcome(format, row, value, stored);
+                RowStore.Row hidden = erased.get(first);
+                if (outcome == Outcome.ERASED) {
+                    erased.put(first, new RowStore.Row(key, stored));
+                    next.add(first.forUse(nextUse));
+                } else if (outcome == Outcome.CHANGED) {
+                    if (RowFormat.isIncomplete(Objects.requireNonNull(stored.value()))) {
+                        incomplete.add(first);
+                    }
+                    next.add(first.forUse(nextUse));
+                } else if (outcome != Outcome.MISSING || key.equals(first)) {
+                    listener.found(outcome, key, value, stored);
+                } else if (hidden != null) {
+                    listener.found(Outcome.ERASED, hidden.key(), value, hidden.stored());
+                } else {
+                    listener.found(incomplete.contains(first) ? Outcome.MISSING : Outcome.CHANGED, key, value, stored);
+                }
+            });
+            keys = next;
+        }
     }
 
     /** What it means if a record has no row. */

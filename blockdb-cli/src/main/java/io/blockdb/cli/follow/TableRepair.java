@@ -305,13 +305,30 @@ final class TableRepair {
 
     private void repair(TableComparison.Outcome outcome, RowKey key, RowFormat.Value value, StoredRow stored)
             throws IOException {
-        if (outcome == TableComparison.Outcome.ERASED
-                || (outcome.differs() && comparison.events() && stored.exists())) {
+        if (outcome == TableComparison.Outcome.ERASED) {
             makeRoom(key.weight());
-            notes.add(outcome.differs() ? Notes.Kind.REUSED_EVENT_KEY : Notes.Kind.WITHHELD, key);
+            notes.add(Notes.Kind.WITHHELD, key);
+            if (comparison.events() && mayLackInserts()) {
+                progress.warnOnce("rows of " + name + " have the keys of erased events, so they are not recorded."
+                        + " --check lists them. If one is a new event, delete it and insert it again");
+            }
+        } else if (outcome == TableComparison.Outcome.CHANGED && comparison.events() && !mayLackInserts()) {
+            makeRoom(key.weight());
+            notes.add(Notes.Kind.UPDATED_EVENT, key.inSource());
         } else if (outcome.differs()) {
             add(key, value, stored);
+            if (comparison.events() && !key.equals(key.inSource())) {
+                notes.add(Notes.Kind.REUSED_EVENT_KEY, key.inSource());
+            }
         }
+    }
+
+    /** Otherwise the stream has brought each event, and a row that differs was only updated or migrated. */
+    private boolean mayLackInserts() {
+        return switch (doubt.cause()) {
+            case REPAIR, GAP, COPY -> true;
+            case UNCERTAIN, MIGRATION, COLUMNS -> false;
+        };
     }
 
     /** Returns whether it is done. A record that was stale when the scan began, and still is, has not changed. */
@@ -335,7 +352,8 @@ final class TableRepair {
             }
             if (probe == null) {
                 add(key, null, record.stored());
-            } else if (!probe.present.contains(key) && (record.stored().erased() || rewritten)) {
+            } else if (!probe.present.contains(key.inSource())
+                    && (record.stored().erased() || rewritten)) {
                 throw halt(record.stored().erased() ? key : probe.erased, "if its row has a new key");
             }
         }

@@ -176,11 +176,11 @@ final class TransactionAssembler {
         return upcomingChanges().mapMulti((change, keys) -> {
             RelationDecoder.Target target = decoder.lastTarget(change.relation());
             RowFormat format = target == null ? null : target.format();
-            if (target != null
-                    && format != null
-                    && !store.state().table(target.name()).events()) {
-                boolean insertNeedsRecord = change.before().isEmpty() && watcher.freshness(target.name()) != null;
-                List<Cell> row = insertNeedsRecord ? change.after() : change.before();
+            if (target != null && format != null) {
+                boolean events = store.state().table(target.name()).events();
+                boolean insertNeedsRecord =
+                        change.before().isEmpty() && (events || watcher.freshness(target.name()) != null);
+                List<Cell> row = insertNeedsRecord ? change.after() : events ? List.of() : change.before();
                 if (row.size() == format.width()) {
                     keys.accept(new RowKey(target.name(), format.key(row)));
                 }

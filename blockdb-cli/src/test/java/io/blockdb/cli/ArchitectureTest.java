@@ -30,7 +30,7 @@ class ArchitectureTest {
     /** The packages, lowest first. Those of one layer do not know one another. */
     private static final List<List<String>> LAYERS = List.of(
             List.of(".output", ".postgres", ".follow.columns"),
-            List.of(".backend"),
+            List.of(".backend", ".follow.authors"),
             List.of(".backend.remote", ".follow.history"),
             List.of(".options"),
             List.of(".check", ".follow", ".definitions"),

@@ -178,6 +178,9 @@ final class LedgerWriter implements RowStore {
         if (!part.author().hasEndUser() && part.details().containsKey("context")) {
             progress.warnOnce("a message names no valid user, so it is only in '" + name.transactions()
                     + "': expected JSON whose \"user\" has up to 128 bytes, without / and #");
+        } else if (part.details().containsKey("users")) {
+            progress.warnOnce("a transaction names several users, so none of them is its author. --show XID prints each"
+                    + " row's users. A search by author on a server of 0.4.0 or older misses such transactions");
         }
         int weight = part.weight();
         if (queue.isEmpty() || !queue.get(queue.size() - 1).takes(part, weight)) {

@@ -3,6 +3,9 @@ package io.blockdb.cli.follow;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.cli.postgres.SqlSession;
+import java.io.DataInput;
+import java.io.DataOutput;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -63,6 +66,106 @@ sealed interface LogMessage {
             }
         }
         return weight;
+    }
+
+    /** Writes a message from inside a transaction for {@link #readFrom}. These bytes do not outlive the process. */
+    default void writeTo(DataOutput out) throws IOException {
+        if (this instanceof Change change) {
+            out.writeByte('U');
+            out.writeLong(change.relation());
+            writeRow(out, change.before());
+            writeRow(out, change.after());
+        } else if (this instanceof Context context) {
+            out.writeByte('M');
+            writeText(out, context.text());
+        } else if (this instanceof Relation relation) {
+            out.writeByte('R');
+            out.writeInt(relation.columns().size());
+            for (RowFormat.Column column : relation.columns()) {
+                writeText(out, column.name());
+                out.writeLong(column.type());
+                out.writeBoolean(relation.identity().contains(column.name()));
+            }
+            out.writeLong(relation.oid());
+            out.writeBoolean(relation.fullIdentity());
+        } else if (this instanceof Type type) {
+            out.writeByte('Y');
+            out.writeLong(type.oid());
+            writeText(out, type.builtIn());
+        } else if (this instanceof Truncate truncate) {
+            out.writeByte('T');
+            out.writeInt(truncate.relations().size());
+            for (long relation : truncate.relations()) {
+                out.writeLong(relation);
+            }
+        } else {
+            out.writeByte('C');
+            out.writeLong(((Commit) this).endLsn());
+        }
+    }
+
+    static LogMessage readFrom(DataInput in) throws IOException {
+        char type = (char) in.readByte();
+        return switch (type) {
+            case 'U' -> new Change(in.readLong(), readRow(in), readRow(in));
+            case 'M' -> new Context(readText(in));
+            case 'R' -> readRelation(in);
+            case 'Y' -> new Type(in.readLong(), readText(in));
+            case 'T' -> readTruncate(in);
+            case 'C' -> new Commit(in.readLong());
+            default -> throw new IOException("expected a message in the temporary file, found the type " + (int) type);
+        };
+    }
+
+    private static Relation readRelation(DataInput in) throws IOException {
+        List<RowFormat.Column> columns = new ArrayList<>();
+        Set<String> identity = new HashSet<>();
+        for (int left = in.readInt(); left > 0; left--) {
+            String name = readText(in);
+            columns.add(new RowFormat.Column(name, in.readLong()));
+            if (in.readBoolean()) {
+                identity.add(name);
+            }
+        }
+        return new Relation(in.readLong(), in.readBoolean(), columns, identity);
+    }
+
+    private static Truncate readTruncate(DataInput in) throws IOException {
+        List<Long> relations = new ArrayList<>();
+        for (int left = in.readInt(); left > 0; left--) {
+            relations.add(in.readLong());
+        }
+        return new Truncate(relations);
+    }
+
+    @SuppressWarnings("EnumOrdinal") // Only this process reads the number.
+    private static void writeRow(DataOutput out, List<Cell> row) throws IOException {
+        out.writeShort(row.size());
+        for (Cell cell : row) {
+            out.writeByte(cell.kind().ordinal());
+            writeText(out, cell.text());
+        }
+    }
+
+    private static List<Cell> readRow(DataInput in) throws IOException {
+        Cell.Kind[] kinds = Cell.Kind.values();
+        List<Cell> row = new ArrayList<>();
+        for (int left = in.readShort(); left > 0; left--) {
+            row.add(new Cell(kinds[in.readByte()], readText(in)));
+        }
+        return row;
+    }
+
+    private static void writeText(DataOutput out, String text) throws IOException {
+        byte[] utf8 = text.getBytes(UTF_8);
+        out.writeInt(utf8.length);
+        out.write(utf8);
+    }
+
+    private static String readText(DataInput in) throws IOException {
+        byte[] utf8 = new byte[in.readInt()];
+        in.readFully(utf8);
+        return new String(utf8, UTF_8);
     }
 
     /** Returns null for a message that means nothing to a follower. */

@@ -46,7 +46,11 @@ final class NetEffect {
 
     /** Whether one more change fits into the part. It may touch two keys. */
     boolean hasRoom(int more) {
-        return keys.size() + 2 <= Part.ROWS_MAX && weight + notes.weight() + more <= Part.WEIGHT_MAX;
+        return keys.size() + 2 <= Part.ROWS_MAX && hasWeightLeft(more);
+    }
+
+    boolean hasWeightLeft(int more) {
+        return weight + notes.weight() + more <= Part.WEIGHT_MAX;
     }
 
     /** Whether a change has written or deleted a row under the key. */
@@ -92,14 +96,19 @@ final class NetEffect {
         weight -= forgotten == null ? 0 : forgotten.value().length;
     }
 
-    /** Deletes the rows that were written to a table. */
-    void truncate(TableName table) {
+    /** Deletes the rows that were written to a table, and returns their keys. */
+    List<RowKey> truncate(TableName table) {
+        List<RowKey> emptied = new ArrayList<>();
         keys.forEach((key, effect) -> {
             if (key.table().equals(table)) {
+                if (!effect.rows.isEmpty()) {
+                    emptied.add(key);
+                }
                 List.copyOf(effect.rows).forEach(row -> remove(key, row, true));
                 effect.vacated = true;
             }
         });
+        return emptied;
     }
 
     private KeyEffect of(RowKey key) {

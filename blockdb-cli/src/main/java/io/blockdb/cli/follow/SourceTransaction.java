@@ -1,10 +1,11 @@
 package io.blockdb.cli.follow;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.blockdb.base.Author;
 import io.blockdb.base.TableName;
 import io.blockdb.base.TimeText;
+import io.blockdb.cli.follow.authors.Claim;
+import io.blockdb.cli.follow.authors.PartClaims;
+import io.blockdb.cli.follow.authors.TransactionAuthor;
 import io.blockdb.text.WriteLimits;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -42,6 +43,7 @@ final class SourceTransaction {
             Pattern.CASE_INSENSITIVE);
 
     private static final int CORRECTIONS_WEIGHT_MAX = 2 << 20;
+    private static final int REPEATED_MESSAGES_WEIGHT_MAX = 1 << 20;
 
     private final LogMessage.Begin begin;
     private final Position start;
@@ -53,11 +55,11 @@ final class SourceTransaction {
     private final Map<TableName, RowWrite.Mode> modes = new HashMap<>();
     private final Set<TableName> deferrable = new HashSet<>();
     private final Map<RowKey, RowWrite> corrections = new LinkedHashMap<>();
+    private final TransactionAuthor authors = new TransactionAuthor(IMITATION);
+    private final PartClaims claims = new PartClaims(authors);
     private int correctionsWeight;
     private NetEffect effect = new NetEffect();
     private Doubt.@Nullable Mark mark;
-    private @Nullable String user;
-    private @Nullable String reference;
     private String kind = Part.COMMIT;
     private Position.Partial written;
     private long changes;
@@ -75,34 +77,33 @@ final class SourceTransaction {
         written = resumed;
     }
 
+    /** Takes each message of the transaction before any of them is applied. */
+    void preview(LogMessage message) {
+        if (message instanceof LogMessage.Context context) {
+            authors.add(Claim.of(context.text()));
+        } else if (message instanceof LogMessage.Change || message instanceof LogMessage.Truncate) {
+            authors.addChange();
+        }
+    }
+
     void describe(String context) throws IOException {
-        String json = JsonText.normalize(context);
-        details.put("context", json);
-        Map<String, String> fields = JsonText.fields(json.getBytes(UTF_8));
-        user = JsonText.scalar(fields.get("user"));
-        reference = JsonText.scalar(fields.get("reference"));
-        if (reference != null && IMITATION.matcher(reference).find()) {
-            reference = null;
+        if (!authors.hasChanges()) {
+            return;
+        }
+        if (!effect.hasWeightLeft(claims.weight())) {
+            endPart(changes);
+        }
+        claims.name(Claim.of(context));
+        // Release 0.4.0 kept only the last message of a part. So a resumed transaction repeats those of its earlier
+        // parts.
+        if (changes >= resumed.changes() || claims.weight() < REPEATED_MESSAGES_WEIGHT_MAX) {
+            claims.keep(JsonText.normalize(context));
         }
     }
 
-    /** What cannot be part of an author is only in the context. If only one of them fits, the mark stays and the reference goes. */
-    private Author author() {
-        Author plain = author(reference);
-        Author named = plain.hasEndUser() ? plain : author(null);
-        if (mark == null) {
-            return named;
-        }
-        Author both = author((named.reference() + " | " + mark.text).strip());
-        return both.hasEndUser() ? both : author("| " + mark.text);
-    }
-
-    private Author author(@Nullable String why) {
-        try {
-            return user == null ? Author.NONE : Author.onBehalfOf(user, why);
-        } catch (IllegalArgumentException invalid) {
-            return Author.NONE;
-        }
+    /** Lists a key under the present user. The part must have room for the change. */
+    private void attribute(RowKey key) {
+        claims.changed(key.table(), key.text(), key.weight());
     }
 
     /** Counts a change, and returns whether the ledger lacks it. */
@@ -163,6 +164,12 @@ final class SourceTransaction {
             doubtIfIncomplete(table, value, true);
             judgeNewKey(target, to);
             put(to, format, value, origin == null ? to : origin, true);
+        }
+        if (from != null) {
+            attribute(from);
+        }
+        if (to != null && !to.equals(from)) {
+            attribute(to);
         }
     }
 
@@ -296,9 +303,14 @@ final class SourceTransaction {
         }
         RowKey free = judge.freeEventKey(key, effect::touches);
         put(free, format, value, free, true);
+        attribute(free);
         if (!free.equals(key)) {
             effect.notes().add(Notes.Kind.REUSED_EVENT_KEY, key);
             refresh(key);
+        }
+        if (value.incomplete() && judge.isFresh(key)) {
+            // Only a comparison finds the unknown values, and it skips fresh keys.
+            watcher.doubt(key.table(), Doubt.Cause.UNCERTAIN);
         }
     }
 
@@ -326,14 +338,17 @@ final class SourceTransaction {
         if (store.state().table(table).events()) {
             return;
         }
-        effect.truncate(table);
+        effect.truncate(table).forEach(this::attribute);
         writeCorrections();
         RowStore.Cursor records = store.scan(table);
         for (RowStore.Row row = records.next(); row != null; row = records.next()) {
             makeRoom(2 * row.key().weight());
             store.expect(row.key(), row.stored());
-            if (!effect.touches(row.key()) && !judge.isFresh(row.key())) {
-                obey(row.key(), judge.unknown(row.key()));
+            if (!effect.touches(row.key())) {
+                attribute(row.key());
+                if (!judge.isFresh(row.key())) {
+                    obey(row.key(), judge.unknown(row.key()));
+                }
             }
             effect.remove(row.key(), null, false);
         }
@@ -349,23 +364,30 @@ final class SourceTransaction {
         }
         Position after = new Position(store.state(), endLsn, begin, null, start.latest());
         if (!effect.isEmpty() || written.parts() > 0 || kind.equals(Part.GAP)) {
+            Map<String, String> claimed = claims.endPart();
             writeCorrections();
-            writeTraces();
-            write(after, effect.writes(modes), effect.notes());
+            writeTraces(claimed);
+            write(after, claimed, effect.writes(modes), effect.notes());
         }
         return after;
     }
 
     /** Ends the part before the present change, unless that fits. */
     private void makeRoom(int weight) throws IOException {
-        if (!effect.hasRoom(weight)) {
-            doubtDeferrableKeys();
-            writeCorrections();
-            writeTraces();
-            write(partial(changes - 1, false), effect.writes(modes), effect.notes());
-            effect = new NetEffect();
-            mark = null;
+        if (!effect.hasRoom(weight + claims.weight())) {
+            endPart(changes - 1);
         }
+    }
+
+    /** @param applied how many changes of the transaction the ledger has afterwards */
+    private void endPart(long applied) throws IOException {
+        Map<String, String> claimed = claims.endPart();
+        doubtDeferrableKeys();
+        writeCorrections();
+        writeTraces(claimed);
+        write(partial(applied, false), claimed, effect.writes(modes), effect.notes());
+        effect = new NetEffect();
+        mark = null;
     }
 
     /** Between two parts, two rows may share a deferrable key, and the ledger can hold only one. */
@@ -390,7 +412,7 @@ final class SourceTransaction {
         }
     }
 
-    private void writeTraces() throws IOException {
+    private void writeTraces(Map<String, String> claimed) throws IOException {
         List<RowWrite> traces = new ArrayList<>();
         for (RowWrite trace : effect.traces()) {
             // After a restart a part may end at another change, so only the ledger says which traces it has.
@@ -399,7 +421,7 @@ final class SourceTransaction {
             }
         }
         if (!traces.isEmpty()) {
-            write(partial(written.changes(), true), traces, new Notes());
+            write(partial(written.changes(), true), claimed, traces, new Notes());
         }
     }
 
@@ -417,12 +439,14 @@ final class SourceTransaction {
                 start.latest());
     }
 
-    private void write(Position after, List<RowWrite> rows, Notes notes) throws IOException {
+    private void write(Position after, Map<String, String> claimed, List<RowWrite> rows, Notes notes)
+            throws IOException {
         Map<String, String> fields = new HashMap<>(details);
+        fields.putAll(claimed);
         if (mark != null) {
             fields.put("mark", JsonText.quote(mark.text));
         }
-        add(after, kind, fields, author(), rows, notes);
+        add(after, kind, fields, authors.withMark(mark == null ? "" : mark.text), rows, notes);
     }
 
     private void add(

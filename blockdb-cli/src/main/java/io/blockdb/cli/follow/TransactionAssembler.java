@@ -1,8 +1,11 @@
 package io.blockdb.cli.follow;
 
 import io.blockdb.base.TableName;
+import io.blockdb.cli.follow.authors.Spool;
 import io.blockdb.cli.follow.columns.HashSecret;
+import java.io.Closeable;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -19,8 +22,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>It takes messages from the stream before it needs them. One reading of the stamps, and one request for records, then
  * serve many transactions.
+ *
+ * <p>The last message of a transaction may change its author, and an author can never be corrected. So each transaction is read to
+ * its commit before any of it is applied.
  */
-final class TransactionAssembler {
+final class TransactionAssembler implements Closeable {
 
     private static final int AHEAD_MESSAGES_MAX = 4_000;
     private static final int AHEAD_WEIGHT_MAX = 1 << 20;
@@ -31,6 +37,12 @@ final class TransactionAssembler {
     private final RowStore store;
     private final long until;
     private final Deque<LogMessage> ahead = new ArrayDeque<>();
+
+    /** The rest of a transaction whose commit was not among the messages ahead. Null if nothing waits there. */
+    private @Nullable Spool spool;
+
+    /** Whether the spool still lacks the commit. */
+    private boolean spooling;
 
     /** Its state may be outdated. The store has the present one. */
     private Position position;
@@ -78,11 +90,20 @@ final class TransactionAssembler {
         return isBetweenTransactions() && position.lsn() >= until;
     }
 
-    /** Applies the next message. Returns false if none has come in this time. */
+    /** Applies the next message, or puts it into the spool. Returns false if none has come in this time. */
     boolean advance(ChangeStream stream, long millis) throws IOException, SQLException {
+        if (spooling) {
+            LogMessage next = stream.poll(millis);
+            if (next != null) {
+                Objects.requireNonNull(transaction).preview(next);
+                Objects.requireNonNull(spool).add(next::writeTo);
+                spooling = !(next instanceof LogMessage.Commit);
+            }
+            return next != null;
+        }
         if (ahead.isEmpty()) {
             long weight = 0;
-            for (LogMessage next = stream.poll(millis); next != null; next = stream.poll(0)) {
+            for (LogMessage next = poll(stream, millis); next != null; next = poll(stream, 0)) {
                 ahead.add(next);
                 weight += next.weight();
                 if (ahead.size() == AHEAD_MESSAGES_MAX || weight > AHEAD_WEIGHT_MAX) {
@@ -97,12 +118,46 @@ final class TransactionAssembler {
         return message != null;
     }
 
+    private @Nullable LogMessage poll(ChangeStream stream, long millis) throws IOException, SQLException {
+        if (spool == null) {
+            return stream.poll(millis);
+        }
+        LogMessage next = LogMessage.readFrom(spool.next());
+        if (spool.isEmpty()) {
+            spool.close();
+            spool = null;
+        }
+        return next;
+    }
+
+    private void preview(SourceTransaction begun) {
+        for (LogMessage next : ahead) {
+            if (next instanceof LogMessage.Commit) {
+                return;
+            }
+            begun.preview(next);
+        }
+        assert spool == null : "a spool ends with its transaction";
+        spool = new Spool(Path.of(System.getProperty("java.io.tmpdir")));
+        spooling = true;
+    }
+
+    @Override
+    public void close() throws IOException {
+        if (spool != null) {
+            spool.close();
+        }
+    }
+
     private void accept(LogMessage message) throws IOException, SQLException {
         if (message instanceof LogMessage.Begin next) {
             begin = next;
             recognised |= position.partial() != null && next.equals(position.last());
             reach(next.lsn());
             transaction = recognised && next.lsn() < until ? new SourceTransaction(next, position, judge) : null;
+            if (transaction != null) {
+                preview(transaction);
+            }
         } else if (message instanceof LogMessage.Keepalive keepalive) {
             begin = Position.NO_TRANSACTION;
             reach(keepalive.lsn());

@@ -2,6 +2,9 @@ package io.blockdb.cli.follow.history;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
 import io.blockdb.base.Author;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.backend.Database;
@@ -11,6 +14,7 @@ import io.blockdb.db.KeyRange;
 import io.blockdb.db.Query;
 import io.blockdb.db.RecordChange;
 import io.blockdb.db.Revision;
+import io.blockdb.proof.MalformedException;
 import io.blockdb.service.Cut;
 import io.blockdb.service.Entry;
 import io.blockdb.service.EntryDetail;
@@ -20,8 +24,11 @@ import io.blockdb.service.SearchResultPage;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,6 +40,7 @@ import org.jspecify.annotations.Nullable;
 final class RecordedPart {
 
     private static final int HISTORY_BYTES = 16 << 20;
+    private static final JsonFactory JSON = new JsonFactory();
 
     private final Database db;
     private final Entry entry;
@@ -120,6 +128,47 @@ final class RecordedPart {
 
     String describeAuthor() {
         return Author.parse(author().id()).describe(author().name());
+    }
+
+    /** A field of the record: a text as it is, and anything else as JSON. Null if it is absent. */
+    @Nullable
+    String detail(String name) throws IOException {
+        try (JsonParser parser = JSON.createParser(json)) {
+            parser.nextToken();
+            while (parser.nextToken() == JsonToken.FIELD_NAME) {
+                boolean wanted = parser.currentName().equals(name);
+                boolean nested = parser.nextToken().isStructStart();
+                int begin = (int) parser.currentTokenLocation().getByteOffset();
+                int end = (int) parser.skipChildren().currentLocation().getByteOffset();
+                if (wanted) {
+                    return nested ? new String(json, begin, end - begin, UTF_8) : parser.getText();
+                }
+            }
+            return null;
+        }
+    }
+
+    /** Gives the users of a row, with an empty name for an unknown one. It gives none unless the transaction names several. */
+    Function<Row, List<String>> users() throws IOException {
+        Map<List<String>, List<String>> byRow = new HashMap<>();
+        for (ResponseFields user : listedUsers()) {
+            ResponseFields rows = user.object("rows");
+            for (String table : rows.asMap().keySet()) {
+                for (String key : rows.items(table, String.class)) {
+                    byRow.computeIfAbsent(List.of(table, key), unused -> new ArrayList<>())
+                            .add(user.text("user", ""));
+                }
+            }
+        }
+        return row -> byRow.getOrDefault(List.of(row.table().toString(), row.key()), List.of());
+    }
+
+    private List<ResponseFields> listedUsers() throws IOException {
+        try {
+            return ResponseFields.parse(json).objectsIfAny("users", each -> each);
+        } catch (MalformedException e) {
+            throw new IOException("the record " + key() + " has no valid list of users: " + e.getMessage(), e);
+        }
     }
 
     /** Reads one row at a time. */

@@ -10,13 +10,14 @@ import io.blockdb.cli.follow.history.RecordedPart.Row;
 import io.blockdb.cli.follow.history.RecordedPart.Value;
 import io.blockdb.cli.output.Output;
 import io.blockdb.cli.output.Style;
-import io.blockdb.client.wire.JsonTree;
 import io.blockdb.client.wire.ResponseFields;
 import io.blockdb.db.FieldChange;
 import io.blockdb.text.Text;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Prints one transaction of the source, across its tables and parts. It holds one part's record and one row. */
@@ -69,14 +70,14 @@ public final class TransactionReport {
                     + ", committed " + fields.text("committed")
                     + (kind.equals("migration") ? ", the rows as a migration left them" : "")
                     + (part.author().id().isEmpty() ? "" : ", by " + part.describeAuthor()))));
-            for (String name : List.of("context", "mark", "cause", "notes")) {
-                byte[] object = JsonTree.extract(part.json(), name);
-                Object detail = object == null ? fields.asMap().get(name) : new String(object, UTF_8);
+            for (String name : List.of(fields.has("messages") ? "messages" : "context", "mark", "cause", "notes")) {
+                String detail = part.detail(name);
                 if (detail != null) {
-                    out.line(name + ": " + Text.printable(detail.toString()));
+                    out.line(name + ": " + Text.printable(detail));
                 }
             }
-            part.forEachRow(row -> print(row, out, style));
+            Function<Row, List<String>> users = part.users();
+            part.forEachRow(row -> print(row, users.apply(row), out, style));
             if (i == keys.size() - 1 && !fields.isTrue("complete")) {
                 out.line("The last part is missing: it has yet to arrive, or was erased, or fell into a gap");
             }
@@ -86,9 +87,13 @@ public final class TransactionReport {
         }
     }
 
-    private static void print(Row row, Output out, Style style) throws IOException {
+    private static void print(Row row, List<String> users, Output out, Style style) throws IOException {
+        String names = users.stream()
+                .map(user -> user.isEmpty() ? "(unknown)" : "'" + Text.printable(user) + "'")
+                .collect(Collectors.joining(", "));
         out.line("@@ " + kind(row) + " " + Text.printable(row.table().toString()) + " "
-                + Text.shown(row.key().getBytes(UTF_8)) + ", entry " + row.sequence());
+                + Text.shown(row.key().getBytes(UTF_8)) + ", entry " + row.sequence()
+                + (users.isEmpty() ? "" : ", users: " + names));
         List<FieldChange> fields = FieldChange.between(bytes(row.before()), bytes(row.after()));
         if (fields == null) {
             lines("", text(row.before()), text(row.after()), out, style);
@@ -138,7 +143,8 @@ public final class TransactionReport {
                 json.writeStringField("author", part.author().id());
                 write(json, "record", new Value(part.json()));
                 json.writeArrayFieldStart("changes");
-                part.forEachRow(row -> write(json, row));
+                Function<Row, List<String>> users = part.users();
+                part.forEachRow(row -> write(json, row, users.apply(row)));
                 json.writeEndArray();
                 json.writeEndObject();
             }
@@ -148,12 +154,19 @@ public final class TransactionReport {
         out.line("");
     }
 
-    private static void write(JsonGenerator json, Row row) throws IOException {
+    private static void write(JsonGenerator json, Row row, List<String> users) throws IOException {
         json.writeStartObject();
         json.writeStringField("table", row.table().toString());
         json.writeStringField("key", row.key());
         json.writeStringField("kind", kind(row));
         json.writeNumberField("sequence_number", row.sequence());
+        if (!users.isEmpty()) {
+            json.writeArrayFieldStart("users");
+            for (String user : users) {
+                json.writeString(user.isEmpty() ? null : user);
+            }
+            json.writeEndArray();
+        }
         write(json, "before", row.before());
         write(json, "after", row.after());
         json.writeEndObject();

@@ -1,0 +1,103 @@
+package io.blockdb.cli.follow.authors;
+
+import io.blockdb.base.Author;
+import io.blockdb.base.SeveralUsers;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The author that all messages of a transaction give together. Its memory does not grow with their number.
+ *
+ * <p>Threading: one thread at a time.
+ */
+public final class TransactionAuthor {
+
+    /** Joins references. {@code Author.matches} knows this text. */
+    private static final String ALSO = " | also ";
+
+    /** More than an author has room for. */
+    private static final int REFERENCES_MAX = 16;
+
+    private final Pattern marks;
+    private final SeveralUsers users = new SeveralUsers();
+    private final List<String> references = new ArrayList<>();
+    private String first = "";
+    private boolean several;
+    private boolean changed;
+    private boolean changedBeforeFirstName;
+    private boolean changedAfterLastName;
+
+    /** @param marks finds a reference that could pass for a mark of the follower */
+    public TransactionAuthor(Pattern marks) {
+        this.marks = marks;
+    }
+
+    /** Takes the next message. */
+    public void add(Claim claim) {
+        if (!claim.user().isEmpty()) {
+            first = first.isEmpty() ? claim.user() : first;
+            several |= !first.equals(claim.user());
+            users.add(claim.user());
+            changedAfterLastName = false;
+        }
+        String reference = claim.reference();
+        if (!reference.isEmpty()
+                && references.size() < REFERENCES_MAX
+                && !references.contains(reference)
+                && !marks.matcher(reference).find()
+                && ifValid("anybody", reference).hasEndUser()) {
+            references.add(reference);
+        }
+    }
+
+    /** Takes note of a change between the messages. */
+    public void addChange() {
+        changed = true;
+        changedBeforeFirstName |= first.isEmpty();
+        changedAfterLastName = true;
+    }
+
+    public boolean hasChanges() {
+        return changed;
+    }
+
+    boolean hasSeveralUsers() {
+        return several;
+    }
+
+    /** Whether the application seems to name each user after that user's changes. */
+    boolean mayNameUsersLate() {
+        return changedBeforeFirstName && !changedAfterLastName;
+    }
+
+    /**
+     * What cannot be part of an author is only in the record. If not all fits, the mark stays and references go.
+     *
+     * @param mark empty for none
+     */
+    public Author withMark(String mark) {
+        if (!several && (first.isEmpty() || SeveralUsers.is(first))) {
+            return Author.NONE;
+        }
+        String user = several ? users.endUser() : first;
+        String end = mark.isEmpty() ? "" : " | " + mark;
+        for (int count = references.size(); count > 0; count--) {
+            String rest = count < references.size() ? ALSO + "others" : "";
+            Author author = ifValid(user, String.join(ALSO, references.subList(0, count)) + rest + end);
+            if (author.hasEndUser()) {
+                return author;
+            }
+        }
+        return ifValid(user, end.isEmpty() ? null : end.strip());
+    }
+
+    private static Author ifValid(String user, @Nullable String reference) {
+        try {
+            return Author.onBehalfOf(user, reference);
+        } catch (IllegalArgumentException invalid) {
+            return Author.NONE;
+        }
+    }
+}

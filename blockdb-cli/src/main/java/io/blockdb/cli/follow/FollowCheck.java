@@ -140,7 +140,8 @@ record FollowCheck(Source source, RemoteDatabase server, HashSecret secret, Foll
             try (SourceSnapshot snapshot = new SourceSnapshot(source, progress)) {
                 TransactionAssembler assembler =
                         new TransactionAssembler(source, watcher, overlay, secret, slotLsn, snapshot.lsn());
-                try (ChangeStream stream = new ChangeStream(replication, slot, source.name())) {
+                try (assembler;
+                        ChangeStream stream = new ChangeStream(replication, slot, source.name())) {
                     while (!assembler.isDone()) {
                         assembler.advance(stream, 100);
                         progress.showBacklog(overlay.changes());

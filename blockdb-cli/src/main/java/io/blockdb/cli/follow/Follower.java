@@ -123,12 +123,16 @@ final class Follower {
         watcher.readAll();
         String slot = source.name().inSource();
         try (SqlSession replication = source.connectForReplication();
-                ChangeStream stream = new ChangeStream(replication, slot, source.name())) {
+                ChangeStream stream = new ChangeStream(replication, slot, source.name());
+                TransactionAssembler assembler = new TransactionAssembler(
+                        source,
+                        watcher,
+                        writer,
+                        selection.secret(),
+                        source.requireSlot(slot, writer.position().lsn()),
+                        Long.MAX_VALUE)) {
             started = true;
-            long slotLsn = source.requireSlot(slot, writer.position().lsn());
             long backlogEnd = Comparisons.emitWatermark(source);
-            TransactionAssembler assembler =
-                    new TransactionAssembler(source, watcher, writer, selection.secret(), slotLsn, Long.MAX_VALUE);
             Interval queueing = new Interval(QUEUE_TIME);
             Interval catalog = new Interval(StampWatcher.PERIOD);
             Interval idle = new Interval(IDLE_PERIOD);

@@ -66,6 +66,7 @@ class FollowAuthorsTest extends FollowFixture {
         assertEquals("3 (unknown); 1 'ann'; 2 'ann', 'bob'; 4 'bob'", usersOfRows(xid));
         says(0, "messages: [{\"user\":\"ann\"},{\"user\":\"bob\"}]", follow("--show " + xid));
         says(0, "\"users\":[\"ann\",\"bob\"]", follow("--show " + xid + " --output json"));
+        cli.set("HOME", temp.toString());
         for (String command : List.of("log", "diff", "diff --verified", "diff --proved")) {
             String search = command + " -t public.t --output jsonl --author ";
             CliHarness.Result found = cli.run((search + "ann").split(" "));

@@ -182,3 +182,19 @@ test("on plain HTTP, an auditor gets a list without marks, and evidence that che
   assert.equal(await verdictOf(page, await savedEvidence(page)), "outcome partly");
   assert.match(await textOf(page), /2 of \d+ writes; .* No values.* Changed by jonas/);
 });
+
+test("a search for an end user warns of entries by several users, and proves no list", async (t) => {
+  const server = await sharded;
+  const table = "queued";
+  await server.admin.createTable(table, { policy: "versioned", proved: true });
+  for (const [key, onBehalfOf] of ["una", "una", "several users"].entries()) {
+    await server.admin.put(String(key), "{}", { table, onBehalfOf });
+  }
+  const page = await tab(t, server, server.token);
+  await visit(page, `changes?table=${table}&for=una&complete=yes`);
+  assert.deepEqual(await changedKeys(page), ["0", "1"]);
+  assert.match(await textOf(page), /The filter leaves out entries by 'several users'/);
+  assert.match(await marks(page, ".mark"), /^(unchecked ?)+$/);
+  await visit(page, `activity?table=${table}&for=una`);
+  assert.match(await textOf(page), /The filter leaves out entries by 'several users'/);
+});

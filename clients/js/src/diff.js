@@ -53,7 +53,8 @@ async function* filteredPages(http, path, options, read, more, paging = new Pagi
     http.json({ path, query: { ...query, cursor }, signal }, (page) => {
       reportGaps(page, options);
       paging.notes.searched = page.textIfAny("searched") ?? "";
-      paging.notes.warnings = page.has("warnings") ? page.texts("warnings") : [];
+      const warnings = page.has("warnings") ? page.texts("warnings") : [];
+      paging.notes.warnings = [...new Set([...paging.notes.warnings, ...warnings])];
       return { items: read(page), cursor: page.textIfAny("cursor") };
     });
   for await (const items of pages(fetchPage, paging)) {

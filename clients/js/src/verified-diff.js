@@ -3,10 +3,11 @@
 import { ChangedField } from "./changed-field.js";
 import { toBase64 } from "./codec.js";
 import { diffPages, KINDS, keysOf, plainDiff } from "./diff.js";
-import { RefusedError, UnprovedError } from "./errors.js";
+import { BlockDbError, RefusedError, UnprovedError } from "./errors.js";
 import { Matcher, Row } from "./find/matcher.js";
 import { countersOf, gapsOf } from "./find/search.js";
 import { leaveTimeOpen, parseAt, proveMoment } from "./moment.js";
+import { Paging } from "./paging.js";
 import { rangeOf } from "./reads.js";
 import { Prover } from "./receipts.js";
 import { Timeline } from "./timeline.js";
@@ -21,6 +22,39 @@ import { isAuthor, parseAuthor } from "./verifier/author.js";
  * @typedef {Pick<Moment, "at" | "heights" | "includes"> & {timestamp?: number}} State
  * @typedef {{state: State, time: number, isTimeClaimed: boolean}} Bound an end of the period; its time decides what has expired
  */
+
+/** How a server's warning of entries of several users or references begins. */
+const LEFT_OUT = "The filter leaves out entries ";
+
+const leftOutError = () =>
+  new BlockDbError(
+    "EntriesLeftOut",
+    "a verified list for this author could lack changes, because it leaves out entries by 'several users' or with several references: ask without the author",
+  );
+
+/**
+ * Whether a search misses an author of several users or references, which may include the wanted ones.
+ *
+ * @param {string} author as the ledger has it
+ * @param {string} wanted
+ */
+function isLeftOut(author, wanted) {
+  const [{ principal, onBehalfOf, reference = "" }, asked] = [parseAuthor(author), parseAuthor(wanted)];
+  const several = onBehalfOf === "several users";
+  if (isAuthor(author, wanted) || !(several || reference.includes("| also "))) {
+    return false;
+  }
+  if (!asked.onBehalfOf) {
+    return several && !/\/|^[0-9a-f]{16}$/.test(wanted);
+  }
+  return (
+    (several || asked.onBehalfOf === onBehalfOf) &&
+    (asked.principal || principal) === principal &&
+    (!asked.reference ||
+      reference.includes("| also others") ||
+      `| also ${reference} | `.includes(`| also ${asked.reference} | `))
+  );
+}
 
 /**
  * @param {Reads} reads
@@ -112,7 +146,14 @@ class VerifiedDiff {
   async *#hints(filters) {
     const [from, to] = [this.#from, this.#to].map(({ state, time }) => state.at && `${state.at}@${Math.max(0, time)}`);
     const asked = { ...this.#options, onGaps: undefined, verdict: undefined, ...filters, from, to, keysOnly: true };
-    for await (const hint of plainDiff(this.#prover.trust.http, asked)) {
+    const paging = new Paging();
+    const refuseLeftOut = () => {
+      if (paging.notes.warnings.some((warning) => warning.startsWith(LEFT_OUT))) {
+        throw leftOutError();
+      }
+    };
+    for await (const hint of plainDiff(this.#prover.trust.http, asked, paging)) {
+      refuseLeftOut();
       // No receipt has a name, so the list would be empty.
       const wanted = asked.author ?? "";
       const named = hint.events.find(
@@ -126,6 +167,7 @@ class VerifiedDiff {
       }
       yield hint;
     }
+    refuseLeftOut();
   }
 
   /**
@@ -253,13 +295,15 @@ class VerifiedDiff {
     record.expire(to.time);
     const { kinds, author } = this.#options;
     /** @type {(event: ChangeEvent & {entry: Entry}) => boolean} */
-    const isWanted = (event) =>
-      (!kinds?.length || kinds.includes(event.kind)) &&
-      (author === undefined || isAuthor(event.author, author)) &&
-      (!this.#field || record.changesField(event, this.#field));
+    const isKept = (event) =>
+      (!kinds?.length || kinds.includes(event.kind)) && (!this.#field || record.changesField(event, this.#field));
     /** @type {(entry: Entry) => boolean | undefined} A withheld value must not hide a record. */
     const matches = ({ value, state }) => (value ? this.#matcher?.matches(new Row(value)) : state === "withheld");
-    if (!record.events.some(isWanted)) {
+    const hasLeftOut = author && record.events.some((event) => isLeftOut(event.author, author) && isKept(event));
+    if (hasLeftOut && (!this.#matcher || record.values.some(matches))) {
+      throw leftOutError();
+    }
+    if (!record.events.some((event) => (author === undefined || isAuthor(event.author, author)) && isKept(event))) {
       return undefined;
     }
     for (const { value } of this.#matcher ? record.values.filter(({ state }) => state !== "withheld") : []) {

@@ -113,6 +113,28 @@ describe("diff", { timeout: 240_000, concurrency: true }, () => {
     await assert.rejects(all(new BlockDb(older.url).diff({ ...asked, onGaps })), /upgrade the server/);
   });
 
+  test("an entry of several users causes a warning, and no verified list clears a user", async (context) => {
+    const { url, keys } = await single;
+    const [plain, table] = [new BlockDb(url), "several"];
+    await plain.createTable(table, { policy: "versioned", proved: true });
+    for (const [key, onBehalfOf] of ["ann", "several users", "ann", "ann"].entries()) {
+      await plain.put(String(key), "v", { table, onBehalfOf, reference: key === 1 ? "T-1 | also T-2" : "T-2" });
+    }
+    const list = plain.diff({ table, author: "ann", pageSize: 1 });
+    assert.equal((await all(list)).length, 3);
+    assert.match(list.warnings.join(), /several users/);
+    const silent = await Front.start(context, url);
+    silent.alter("/diff", (body) => JSON.stringify({ ...JSON.parse(body), warnings: [] }));
+    for (const db of [new BlockDb(url, { keys }), new BlockDb(silent.url, { keys, proved: true })]) {
+      for (const author of ["ann", "/ann#T-2"]) {
+        await assert.rejects(all(db.diff({ table, author, pageSize: 1 })), { code: "EntriesLeftOut" });
+      }
+      assert.equal((await all(db.diff({ table, author: "several users" }))).length, 1);
+      assert.deepEqual(await all(db.diff({ table, author: "/ann#T-3" })), []);
+      assert.deepEqual(await all(db.diff({ table, author: "ann", kinds: ["deleted"] })), []);
+    }
+  });
+
   test("a server can hide a change only from a list that is its word", async (context) => {
     const { url, keys } = await single;
     const asked = { table: "hidden", from: await history(url, "hidden") };

@@ -123,15 +123,6 @@ describe("input", { timeout: 120_000 }, () => {
     assert.equal(changes.map((change) => Buffer.from(change.key).toString()).join(), "marked/0,marked/1");
   });
 
-  test("each user and reference finds a transaction of several", async () => {
-    const { url, keys } = await single;
-    const db = new BlockDb(url, { keys });
-    await db.put("several", "v", { table, onBehalfOf: "several users: c79eed14 f5c", reference: "T-1 | also T-2" });
-    for (const author of ["zoë", "/bob", "/bob#T-2", "several users"]) {
-      assert.equal((await all(db.diff({ table, prefix: "several", author, verify: true }))).length, 1, author);
-    }
-  });
-
   test("a write with another end user is not proved", async (t) => {
     const { url, keys } = await single;
     const front = await Front.start(t, url);

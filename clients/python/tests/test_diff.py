@@ -93,3 +93,21 @@ def test_all_readers_of_a_filter_report_the_same_gaps(db: blockdb.Client, name: 
     found = blockdb.Verdict()
     list(db.find(verdict=found, **question))
     assert "gaps" in verdict.unproved & found.unproved
+
+
+def test_no_list_clears_one_of_several_users(proxy: Proxy, keys: str, db: blockdb.Client, name: str) -> None:
+    db.create_table(name, policy="versioned", proved=True)
+    for key, user in enumerate(["ann", "several users", "ann", "ann"]):
+        db.put(str(key), "v", table=name, on_behalf_of=user, reference="T-1 | also T-2" if key == 1 else "T-2")
+    listing = db.diff(table=name, author="ann", page_size=1, verify=False)
+    assert len(list(listing)) == 3
+    assert "several users" in listing.warnings[0]
+    proxy.rules["/diff"] = lambda asked: Reply(body=proxy.pass_on(asked).body.replace(b'"warnings"', b'"hidden"'))
+    with blockdb.Client(proxy.url, keys=keys, proved=True) as proved:
+        for client in (db, proved):
+            for author in ("ann", "/ann#T-2"):
+                with pytest.raises(ValueError, match="several users"):
+                    list(client.diff(table=name, author=author, page_size=1))
+            assert len(list(client.diff(table=name, author="several users"))) == 1
+            assert not list(client.diff(table=name, author="/ann#T-3"))
+            assert not list(client.diff(table=name, author="ann", kinds=["deleted"]))

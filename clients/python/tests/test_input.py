@@ -128,13 +128,6 @@ def test_a_search_ignores_the_mark_of_a_follower(mark: str) -> None:
     assert not Author.parse("/ann#T-17").matches(f"/ann#T-17{mark}")
 
 
-def test_each_user_and_reference_finds_a_transaction_of_several() -> None:
-    author = Author.parse(f"{ID}/several users: 0 c79eed14 f5c#T-1 | also T-2 | may include a migration")
-    assert all(map(author.matches, ["zoë", "/bob", f"{ID}/bob#T-1", "/bob#T-2", "several users", ID]))
-    assert not any(map(author.matches, ["", "ann", "/bob#T-3", f"{ID[::-1]}/bob"]))
-    assert not Author.parse("/several users: f5c!").matches("bob")
-
-
 def test_a_search_finds_the_principal_or_the_end_user() -> None:
     author = Author.parse(f"{ID}/ann#T-17")
     assert all(map(author.matches, [ID, "ann", "/ann", "/ann#T-17", f"{ID}/ann", f"{ID}/ann#T-17"]))

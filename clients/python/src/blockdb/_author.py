@@ -1,12 +1,10 @@
 """The end user in the author of an entry (docs/LEDGER.md, section End users)."""
 
 import re
-import zlib
 from dataclasses import dataclass
 
 _ID = re.compile("[0-9a-f]{16}")
 _WITH_END_USER = re.compile(f"({_ID.pattern}|)/([^/#]+)(?:#(.+))?", re.DOTALL)
-_SEVERAL_USERS = re.compile("several users:((?: [0-9a-f]{1,8})+)")
 _FOLLOW_MARK = re.compile(r" \| may include (?:a migration|earlier changes)\Z")
 
 
@@ -28,23 +26,30 @@ class Author:
     def matches(self, wanted: str) -> bool:
         """Whether `Client.diff` finds it with this `author`. An id never finds an end user.
 
-        A reference is also found with a mark of the command `follow` at its end. Each user and reference of a
-        followed transaction finds it.
+        A reference is also found with a mark of the command `follow` at its end.
         """
         asked = Author.parse(wanted)
         if self.on_behalf_of is None or asked.on_behalf_of is None:
             is_user = self.on_behalf_of is not None and not _ID.fullmatch(wanted)
-            return self._may_be(wanted) if is_user else wanted == self.principal
-        unmarked = _FOLLOW_MARK.sub("", self.reference or "")
-        is_same_user = self._may_be(asked.on_behalf_of) and asked.principal in ("", self.principal)
-        return is_same_user and asked.reference in (None, self.reference, unmarked, *unmarked.split(" | also "))
+            return wanted == (self.on_behalf_of if is_user else self.principal)
+        references = (None, self.reference, _FOLLOW_MARK.sub("", self.reference or ""))
+        is_same_user = asked.on_behalf_of == self.on_behalf_of and asked.principal in ("", self.principal)
+        return is_same_user and asked.reference in references
 
-    def _may_be(self, user: str) -> bool:
-        several = _SEVERAL_USERS.fullmatch(self.on_behalf_of or "")
-        if not (several and user):
-            return user == self.on_behalf_of
-        checksum = f"{zlib.crc32(user.encode()):08x}"
-        return user in (self.on_behalf_of, "several users") or checksum.startswith(tuple(several[1].split()))
+
+def is_left_out(author: Author, wanted: str) -> bool:
+    """Whether a search misses an author of several users or references, which may include the wanted ones."""
+    asked, several, reference = Author.parse(wanted), author.on_behalf_of == "several users", author.reference or ""
+    if author.matches(wanted) or not (several or "| also " in reference):
+        return False
+    if asked.on_behalf_of is None:
+        return several and "/" not in wanted and not _ID.fullmatch(wanted)
+    may_have_reference = "| also others" in reference or f"| also {asked.reference} | " in f"| also {reference} | "
+    return (
+        (several or asked.on_behalf_of == author.on_behalf_of)
+        and asked.principal in ("", author.principal)
+        and (asked.reference is None or may_have_reference)
+    )
 
 
 def end_user_fields(author: Author) -> dict[str, object]:

@@ -200,7 +200,8 @@ class DiffQuery:
             )
         currencies = frozenset(each for page in pages for each in page.currencies)
         counts = {kind: sum(page.counts[kind] for page in pages) for kind in pages[0].counts}
-        return DiffTotals(counts, sums, currencies, pages[0].warnings)
+        warnings = tuple(dict.fromkeys(each for page in pages for each in page.warnings))
+        return DiffTotals(counts, sums, currencies, warnings)
 
 
 def read_change(row: Fields, keys: Range) -> RecordChange:

@@ -34,7 +34,7 @@ class PlainReads:
     ) -> Iterator[T]:
         def read_page(page: Fields) -> tuple[list[T], str | None, tuple[Gap, ...] | None]:
             self._paging.searched = page.optional("searched", str) or ""
-            self._paging.warnings = read_warnings(page)
+            self._paging.warnings = tuple(dict.fromkeys(self._paging.warnings + read_warnings(page)))
             silent = "gaps" not in page and str(query.get("where") or "").strip()
             return read(page), page.optional("cursor", str), None if silent else read_gaps(page)
 

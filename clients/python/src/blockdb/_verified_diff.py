@@ -5,10 +5,10 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from datetime import datetime
 
-from ._author import Author
+from ._author import Author, is_left_out
 from ._changed_field import ChangedField
 from ._diff import ChangeEvent, ChangeKind, DiffQuery, RecordChange
-from ._listing import Range
+from ._listing import Paging, Range
 from ._model import EPOCH, Entry, OnGaps, now, to_time
 from ._moment import Asked, Moment, leave_time_open
 from ._prover import Prover, exists
@@ -18,6 +18,11 @@ from ._wire import Fields
 from .errors import RefusedError, UnprovedError
 
 EVENTS_MAX = 100
+_LEFT_OUT_WARNING = "The filter leaves out entries "
+_LEFT_OUT_ERROR = (
+    "a verified list for this author could lack changes, because it leaves out entries by 'several users'"
+    " or with several references: ask without the author"
+)
 
 
 class VerifiedDiff:
@@ -27,7 +32,8 @@ class VerifiedDiff:
         self._prover, self._query, self._table = prover, query, query.keys.table
         self._proved = proved
         self._field = ChangedField(query.changed_field) if query.changed_field else None
-        self._plain = PlainReads(prover.trust.transport, on_gaps, prover.verdict)
+        self._paging = Paging()
+        self._plain = PlainReads(prover.trust.transport, on_gaps, prover.verdict, self._paging)
         since = query.since or Asked(time=EPOCH)
         try:
             self._start = self._moment(since) if query.since else None
@@ -65,6 +71,7 @@ class VerifiedDiff:
         start, end = self._start and self._start.dated(self._start_time), self._end.dated(self._end_time)
         previous = b""
         for hint in query.changes(self._plain, {"from": start, "to": end, "keys_only": True}):
+            self._refuse_left_out()
             if hint.key <= previous:
                 raise UnprovedError(f"the server lists the key {hint.key[:100]!r} twice, or out of order")
             for event in hint.events:  # No receipt has a name, so the list would be empty.
@@ -77,6 +84,11 @@ class VerifiedDiff:
                     raise ValueError(f"the name of an author is not proved: give the id, perhaps {author.principal!r}")
             previous = hint.key
             yield hint
+        self._refuse_left_out()
+
+    def _refuse_left_out(self) -> None:
+        if any(warning.startswith(_LEFT_OUT_WARNING) for warning in self._paging.warnings):
+            raise ValueError(_LEFT_OUT_ERROR)
 
     def listed(self) -> Iterator[RecordChange]:
         """The records that the server lists."""
@@ -173,8 +185,13 @@ class _Timeline:
     def note(self, kind: ChangeKind, entry: Entry, time: datetime | None, author: str | None) -> None:
         self._events.append(ChangeEvent(kind, entry.sequence or 0, time or EPOCH, author))
         self._count += 1
-        is_by_author = self._query.author is None or Author.parse(author).matches(self._query.author)
-        self._is_wanted |= kind in (self._query.kinds or (kind,)) and is_by_author and self._changes_field(kind, entry)
+        wanted, recorded = self._query.author, Author.parse(author)
+        if kind not in (self._query.kinds or (kind,)):
+            return
+        if wanted is None or recorded.matches(wanted):
+            self._is_wanted |= self._changes_field(kind, entry)
+        elif wanted and is_left_out(recorded, wanted) and self._changes_field(kind, entry):
+            raise ValueError(_LEFT_OUT_ERROR)
 
     def _changes_field(self, kind: ChangeKind, entry: Entry) -> bool:
         if self._field is None:

@@ -4,7 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.blockdb.base.TableName;
+import io.blockdb.client.AsOf;
 import io.blockdb.client.Key;
+import io.blockdb.db.DiffQuery;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -18,7 +21,8 @@ class FollowAuthorsTest extends FollowFixture {
 
     private static final String ANN = say("{\"user\":\"ann\"}");
     private static final String BOB = say("{\"user\":\"bob\"}");
-    private static final String BOTH = "/several users: e7207273 f5cbb140";
+    private static final String BOTH = "/several users";
+    private static final String WARNING = "leaves out entries by 'several users'";
 
     @BeforeEach
     void load() throws Exception {
@@ -58,7 +62,7 @@ class FollowAuthorsTest extends FollowFixture {
     }
 
     @Test
-    void severalUsersShareOneBatchThatEachOfThemFinds() throws Exception {
+    void severalUsersShareOneBatchAndNoSearchClearsThem() throws Exception {
         says(0, "", cli.run("table", "alter", "public.t", "--proved"));
         String xid = commit(update(3) + ANN + update(1) + update(2) + BOB + "UPDATE t SET id = 4 WHERE id = 2");
         assertEquals(1, recorded("commit").size());
@@ -67,13 +71,47 @@ class FollowAuthorsTest extends FollowFixture {
         says(0, "messages: [{\"user\":\"ann\"},{\"user\":\"bob\"}]", follow("--show " + xid));
         says(0, "\"users\":[\"ann\",\"bob\"]", follow("--show " + xid + " --output json"));
         cli.set("HOME", temp.toString());
-        for (String command : List.of("log", "diff", "diff --verified", "diff --proved")) {
-            String search = command + " -t public.t --output jsonl --author ";
-            CliHarness.Result found = cli.run((search + "ann").split(" "));
-            says(0, "may be the work of any user", found);
-            has("a!", found.out());
-            assertFalse(cli.run((search + "carl").split(" ")).out().contains("a!"), command);
+        for (String command : List.of("log", "diff", "diff --keys-only", "diff --count", "diff --sum id")) {
+            CliHarness.Result found = search(command, "ann");
+            says(1, WARNING, found);
+            assertFalse(found.out().contains("a!"), command);
         }
+        says(0, "\"xid\":" + xid, cli.run("log", "--author", "several users"));
+
+        commit(ANN + "INSERT INTO t VALUES (0, 'own')");
+        for (String command : List.of("diff --verified", "diff --proved")) {
+            says(2, WARNING, search(command, "ann"));
+            says(0, "own", search(command + " --prefix 0", "ann"));
+            says(0, "a!", search(command, "several users"));
+        }
+        for (String question : List.of("diff", "log")) {
+            String command = "evidence --question " + question + " --output " + temp.resolve(question);
+            says(2, WARNING, search(command + "1.html", "ann"));
+            says(0, "", search(command + "2.html --where id=0", "ann"));
+            says(0, "", search(command + "3.html", "several users"));
+        }
+    }
+
+    private CliHarness.Result search(String command, String author) {
+        List<String> words = new ArrayList<>(List.of(command.split(" ")));
+        words.addAll(List.of("-t", "public.t", "--author", author));
+        return cli.run(words.toArray(String[]::new));
+    }
+
+    @Test
+    void theWarningOfAMiddlePageIsKept() throws Exception {
+        commit(ANN + "INSERT INTO t SELECT generate_series(100000, 111000)");
+        commit(ANN + BOB + update(2));
+        commit(ANN + "INSERT INTO t SELECT generate_series(300000, 311000)");
+        says(0, WARNING, search("log --keys-only --output jsonl", "ann"));
+        says(0, WARNING, search("diff --keys-only --output jsonl", "ann"));
+        has(
+                WARNING,
+                client.diff(
+                                null,
+                                AsOf.NOW,
+                                DiffQuery.of(TableName.of("public.t")).by("ann"))
+                        .warnings());
     }
 
     @Test
@@ -93,7 +131,7 @@ class FollowAuthorsTest extends FollowFixture {
         String xid = commit(
                 say("{\"user\":\"a#b\"}") + update(1) + say("{\"user\":\"\\ud800\"}") + update(3) + BOB + update(2));
         has("1 'a#b'; 3 '", usersOfRows(xid));
-        says(0, "a!", cli.run("log", "-t", "public.t", "--author", "a#b"));
+        says(1, WARNING, search("log", "a#b"));
     }
 
     /** Each kind of message passes through the temporary file. */

@@ -10,7 +10,9 @@ import io.blockdb.db.RecordChange;
 import io.blockdb.service.DiffResult;
 import io.blockdb.service.ReadPoint;
 import java.util.Iterator;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -45,12 +47,22 @@ public final class Diff implements Iterable<RecordChange> {
      * @param cursor of the previous page of the same query, which another client may have read; null for the first
      */
     public Page<RecordChange> page(@Nullable String cursor) {
-        return page(query, cursor, DiffPage::changes);
+        return page(query, cursor, result -> result.page().changes());
     }
 
-    /** Asks the server what it cannot search, such as a name that the caller may not look up. Then records may be missing. */
+    /**
+     * Asks the server what it cannot search, such as a name that the caller may not look up. Then records may be missing. With an
+     * author, this costs as much as {@link #totals}, because any page may leave out entries of several users.
+     */
     public List<String> warnings() {
-        return fetch(query.limit(1), null).notes().warnings();
+        if (query.authors().isEmpty()) {
+            return fetch(query.limit(1), null).notes().warnings();
+        }
+        Set<String> all = new LinkedHashSet<>();
+        new PagingIterator<String>(cursor ->
+                        page(query.totals(""), cursor, result -> result.notes().warnings()))
+                .forEachRemaining(all::add);
+        return List.copyOf(all);
     }
 
     /**
@@ -60,17 +72,18 @@ public final class Diff implements Iterable<RecordChange> {
      */
     public DiffTotals totals(String fields) {
         DiffTotals all = DiffTotals.NONE;
-        Iterator<DiffTotals> parts =
-                new PagingIterator<>(cursor -> page(query.totals(fields), cursor, page -> List.of(page.totals())));
+        Iterator<DiffTotals> parts = new PagingIterator<>(cursor -> page(
+                query.totals(fields), cursor, result -> List.of(result.page().totals())));
         while (parts.hasNext()) {
             all = all.plus(parts.next());
         }
         return all;
     }
 
-    private <T> Page<T> page(DiffQuery asked, @Nullable String cursor, Function<DiffPage, List<T>> items) {
-        DiffPage page = fetch(asked, cursor).page();
-        return new Page<>(items.apply(page), page.next() == null ? null : new String(page.next(), UTF_8));
+    private <T> Page<T> page(DiffQuery asked, @Nullable String cursor, Function<DiffResult, List<T>> items) {
+        DiffResult result = fetch(asked, cursor);
+        DiffPage page = result.page();
+        return new Page<>(items.apply(result), page.next() == null ? null : new String(page.next(), UTF_8));
     }
 
     private DiffResult fetch(DiffQuery asked, @Nullable String cursor) {

@@ -17,6 +17,7 @@ import io.blockdb.service.SearchResultPage;
 import io.blockdb.service.Store;
 import io.blockdb.service.Task;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -69,9 +70,20 @@ public record AnswerRequest(
                         .limit(1),
                 rights::mayName);
         // The file cannot carry a warning. Without one, it would clear somebody who was never searched for.
-        if (!resolved.notes().warnings().isEmpty()) {
-            throw new IllegalArgumentException("the file would not answer the question. "
-                    + String.join(" ", resolved.notes().warnings()));
+        List<String> warnings = new ArrayList<>(resolved.notes().warnings());
+        // Which entries are left out depends on all filters and all pages.
+        warnings.removeAll(resolved.notes().leftOut());
+        if (warnings.isEmpty()
+                && !(authors.isEmpty() && question.text("reference").isEmpty())) {
+            warnings.addAll(
+                    switch (question.kind()) {
+                        case DIFF -> leftOutOfDiff(end, resolved.start(), question, rights);
+                        case LOG -> leftOutOfLog(end, resolved.start(), question, rights);
+                        case FIND -> List.<String>of();
+                    });
+        }
+        if (!warnings.isEmpty()) {
+            throw new IllegalArgumentException("the file would not answer the question. " + String.join(" ", warnings));
         }
         if (!question.text("where").isBlank()) {
             refuseGaps(
@@ -91,6 +103,31 @@ public record AnswerRequest(
                 EvidencePage.current().hash(),
                 rights,
                 complete);
+    }
+
+    private static List<String> leftOutOfDiff(
+            Moment end, @Nullable ReadPoint start, EvidenceQuestion question, EvidenceRights rights)
+            throws IOException {
+        byte[] next = null;
+        DiffResult result;
+        do {
+            result = end.diff(start, question.diff().totals("").after(next), rights::mayName);
+            next = result.page().next();
+        } while (next != null && result.notes().leftOut().isEmpty());
+        return result.notes().leftOut();
+    }
+
+    private static List<String> leftOutOfLog(
+            Moment end, @Nullable ReadPoint start, EvidenceQuestion question, EvidenceRights rights)
+            throws IOException {
+        String cursor = null;
+        ActivityResult result;
+        do {
+            result = end.activity(
+                    new ActivityRequest(start, ReadPoint.NOW, question.activity(), cursor), rights::mayName);
+            cursor = result.cursor();
+        } while (cursor != null && result.notes().leftOut().isEmpty());
+        return result.notes().leftOut();
     }
 
     /** A field that some records lack is usual. One that none has, or that cannot be compared, makes an empty answer worthless. */

@@ -22,7 +22,7 @@ public record Author(String principal, String endUser, String reference) {
     /** The author of a write that records none. */
     public static final Author NONE = new Author("", "", "");
 
-    static final int END_USER_LENGTH_MAX = 128;
+    private static final int END_USER_LENGTH_MAX = 128;
     private static final int REFERENCE_LENGTH_MAX = 100;
     private static final String LONE_REFERENCE = "a reference needs an end user: say on whose behalf the write is made";
     private static final Pattern PRINCIPAL = Pattern.compile("|[0-9a-f]{16}");
@@ -32,9 +32,6 @@ public record Author(String principal, String endUser, String reference) {
 
     /** What the command follow appends to a reference when a change may show more than its user did. */
     private static final Pattern MARK = Pattern.compile(" \\| may include (?:a migration|earlier changes)\\z");
-
-    /** What the command follow puts between the references of one transaction. */
-    private static final Pattern ALSO = Pattern.compile(" \\| also ");
 
     /** Other users and references are shown in quotes, so that no part of them seems to name a principal. */
     private static final Pattern PLAIN = Pattern.compile("(?![0-9a-f]{16})[\\p{L}\\p{N} @._|:+-]+");
@@ -116,10 +113,7 @@ public record Author(String principal, String endUser, String reference) {
      * Whether a search for an author finds this one. An id finds all that its principal has written, and never an end
      * user. {@code USER} and {@code /USER} find an end user through any principal, and {@code ID/USER} through one.
      * {@code #REFERENCE} narrows the last two. It also finds the reference with a mark of the command {@code follow}
-     * at its end, such as {@code T-17 | may include a migration}, and each of {@code T-17 | also T-18}.
-     *
-     * <p>A search for an end user also finds the followed transactions that name this user among others. Their end user begins with
-     * {@code several users:}, and an entry of theirs may be the work of any of them.
+     * at its end, such as {@code T-17 | may include a migration}.
      */
     public boolean matches(String wanted) {
         if (!hasEndUser()) {
@@ -127,23 +121,13 @@ public record Author(String principal, String endUser, String reference) {
         }
         Author asked = parse(wanted);
         if (!asked.hasEndUser()) {
-            return !wanted.isEmpty()
-                    && (PRINCIPAL.matcher(wanted).matches() ? wanted.equals(principal) : mayBe(wanted));
+            return !wanted.isEmpty() && wanted.equals(PRINCIPAL.matcher(wanted).matches() ? principal : endUser);
         }
-        return mayBe(asked.endUser)
+        return asked.endUser.equals(endUser)
                 && (asked.principal.isEmpty() || asked.principal.equals(principal))
-                && (asked.reference.isEmpty() || hasReference(asked.reference));
-    }
-
-    private boolean mayBe(String user) {
-        return user.equals(endUser) || SeveralUsers.mayInclude(endUser, user);
-    }
-
-    private boolean hasReference(String wanted) {
-        String unmarked = MARK.matcher(reference).replaceFirst("");
-        return wanted.equals(reference)
-                || wanted.equals(unmarked)
-                || ALSO.splitAsStream(unmarked).anyMatch(wanted::equals);
+                && (asked.reference.isEmpty()
+                        || asked.reference.equals(reference)
+                        || asked.reference.equals(MARK.matcher(reference).replaceFirst("")));
     }
 
     /**

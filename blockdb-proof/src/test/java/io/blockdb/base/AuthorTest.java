@@ -102,31 +102,6 @@ class AuthorTest {
     }
 
     @Test
-    void eachUserAndReferenceFindsATransactionOfSeveral() {
-        Author author = Author.parse(SHOP + "/several users: c79eed14 f5c#T-1 | also T-2 | may include a migration");
-        for (String wanted : List.of("zoë", "/bob", SHOP + "/bob#T-1", "/bob#T-2", "several users", SHOP)) {
-            assertTrue(author.matches(wanted), wanted);
-        }
-        for (String wanted : List.of("", "ann", "/bob#T-3", OTHER + "/bob", OTHER)) {
-            assertFalse(author.matches(wanted), wanted);
-        }
-        assertFalse(Author.parse("/several users: f5c!").matches("bob"));
-    }
-
-    @Test
-    void anyNumberOfUsersFitsIntoAnAuthorAndIsFound() {
-        SeveralUsers users = new SeveralUsers();
-        for (int count = 1; count <= 100; count++) {
-            users.add("guest#" + count);
-            Author author = Author.onBehalfOf(users.endUser(), null);
-            for (int user = 1; user <= count; user++) {
-                assertTrue(author.matches("guest#" + user));
-            }
-            assertFalse(count <= 28 && author.matches("ann"));
-        }
-    }
-
-    @Test
     void aDescriptionHasBoth() {
         assertEquals(
                 "ann, through web-shop (" + SHOP + "), reference T-17",

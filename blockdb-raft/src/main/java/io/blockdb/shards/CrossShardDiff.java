@@ -1,10 +1,12 @@
 package io.blockdb.shards;
 
+import io.blockdb.db.ActivityQuery;
 import io.blockdb.db.DiffPage;
 import io.blockdb.db.DiffQuery;
 import io.blockdb.db.DiffTotals;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.RecordChange;
+import io.blockdb.db.find.JointAuthors;
 import io.blockdb.service.DatedCut;
 import io.blockdb.service.NotServedException;
 import io.blockdb.service.Task;
@@ -13,10 +15,11 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Merges the changes of all shards between two cuts. The result lacks large values, and may have more records than a page. */
-record CrossShardDiff(ShardRouter router, @Nullable DatedCut from, DatedCut to) {
+record CrossShardDiff(ShardRouter router, @Nullable DatedCut from, DatedCut to, Consumer<String> warnings) {
     private static final int PAGE_MIN = 8;
 
     /** A page of totals asks no further shard after this many entries. */
@@ -31,6 +34,36 @@ record CrossShardDiff(ShardRouter router, @Nullable DatedCut from, DatedCut to) 
     }
 
     DiffPage ask(Source source, DiffQuery query) throws IOException {
+        if (query.authors().isEmpty()) {
+            return withoutWarnings(source, query);
+        }
+        try {
+            Source.DiffWithWarnings answer = source.diffWithWarnings(from, to, query);
+            answer.warnings().forEach(warnings);
+            return answer.page();
+        } catch (NotServedException e) {
+            // A member of an older release does not warn, but it can list the entries of several users.
+            ActivityQuery filter = ActivityQuery.all().by(query.authors());
+            withoutWarnings(source, query.by(JointAuthors.SEVERAL_USERS).keysOnly())
+                    .changes()
+                    .forEach(change -> warnOf(change, filter, warnings));
+            return withoutWarnings(source, query);
+        }
+    }
+
+    /** Warns of the events that a filter's authors and reference leave out, although they may be what it asks for. */
+    static void warnOf(RecordChange change, ActivityQuery filter, Consumer<String> warnings) {
+        for (RecordChange.Event event : change.events()) {
+            String warning = filter.wantsAuthor(event.author())
+                    ? null
+                    : JointAuthors.warning(event.author(), filter.authors(), filter.reference());
+            if (warning != null) {
+                warnings.accept(warning);
+            }
+        }
+    }
+
+    private DiffPage withoutWarnings(Source source, DiffQuery query) throws IOException {
         if (!query.changedField().isEmpty()) {
             return withNewFilter(() -> source.filteredDiff(from, to, query));
         }

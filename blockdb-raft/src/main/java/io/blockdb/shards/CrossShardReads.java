@@ -18,6 +18,7 @@ import io.blockdb.db.ShardLedger;
 import io.blockdb.db.Snapshot;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.TableSize;
+import io.blockdb.db.find.JointAuthors;
 import io.blockdb.proof.ShardLayout;
 import io.blockdb.proof.evidence.MomentProof;
 import io.blockdb.service.ActivityReader;
@@ -33,6 +34,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -308,14 +310,37 @@ public final class CrossShardReads {
         return CrossShardSearch.run(router, query, cut, micros, () -> {});
     }
 
-    DiffPage diff(@Nullable DatedCut from, DatedCut to, DiffQuery query) throws IOException {
-        return new CrossShardDiff(router, from, to).run(query);
+    DiffPage diff(@Nullable DatedCut from, DatedCut to, DiffQuery query, Consumer<String> warnings) throws IOException {
+        return new CrossShardDiff(router, from, to, warnings).run(query);
     }
 
-    List<ActivityReader.Part> activity(Cut from, Cut to, ActivityQuery query, List<Long> remaining) throws IOException {
+    List<ActivityReader.Part> activity(
+            Cut from, Cut to, ActivityQuery query, List<Long> remaining, Consumer<String> warnings) throws IOException {
         return router.each(
                 router.all(),
-                shard -> router.read(shard, source -> activity(source, from, to, query, remaining.get(shard))));
+                shard -> router.read(
+                        shard, source -> activity(source, from, to, query, remaining.get(shard), warnings)));
+    }
+
+    static ActivityReader.Part activity(
+            Source source, Cut from, Cut to, ActivityQuery query, long remaining, Consumer<String> warnings)
+            throws IOException {
+        if (query.authors().isEmpty() && query.reference().isEmpty()) {
+            return activity(source, from, to, query, remaining);
+        }
+        try {
+            Source.ActivityWithWarnings answer = source.activityWithWarnings(from, to, query, remaining);
+            answer.warnings().forEach(warnings);
+            return answer.part();
+        } catch (NotServedException e) {
+            // A member of an older release does not warn, but it can list the entries of several users.
+            ActivityQuery several = query.by(JointAuthors.SEVERAL_USERS).withoutValues();
+            activity(source, from, to, several, remaining)
+                    .page()
+                    .rows()
+                    .forEach(row -> CrossShardDiff.warnOf(row.change(), query, warnings));
+            return activity(source, from, to, query, remaining);
+        }
     }
 
     /** Uses the call that all members know, unless that would lose a filter. */

@@ -33,6 +33,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -222,8 +223,8 @@ record CutMoment(CrossShardReads reads, Replica first, Cut cut, ReadPoint at, lo
                 query,
                 first,
                 named,
-                asked -> LargeValues.load(reads.diff(start, end, asked), asked, values),
-                asked -> reads.diff(null, end, asked));
+                (asked, warnings) -> LargeValues.load(reads.diff(start, end, asked, warnings), asked, values),
+                asked -> reads.diff(null, end, asked, warning -> {}));
     }
 
     @Override
@@ -237,9 +238,9 @@ record CutMoment(CrossShardReads reads, Replica first, Cut cut, ReadPoint at, lo
     }
 
     @Override
-    public List<ActivityReader.Part> pages(Cut from, Cut to, ActivityQuery query, List<Long> remaining)
-            throws IOException {
-        return existing(() -> reads.activity(from, to, query, remaining));
+    public List<ActivityReader.Part> pages(
+            Cut from, Cut to, ActivityQuery query, List<Long> remaining, Consumer<String> warnings) throws IOException {
+        return existing(() -> reads.activity(from, to, query, remaining, warnings));
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.blockdb.shards;
 
 import io.blockdb.base.TableName;
+import io.blockdb.db.ActivityPage;
 import io.blockdb.db.ActivityQuery;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Cursor;
@@ -40,6 +41,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -436,8 +438,15 @@ record LocalSource(LocalParticipant replica) implements Source {
 
     @Override
     public DiffPage filteredDiff(@Nullable DatedCut from, DatedCut to, DiffQuery query) throws IOException {
-        return snapshot(to.cut())
-                .diff(from == null ? DiffBound.BEGINNING : bound(from, query), bound(to, query), query);
+        return diffWithWarnings(from, to, query).page();
+    }
+
+    @Override
+    public DiffWithWarnings diffWithWarnings(@Nullable DatedCut from, DatedCut to, DiffQuery query) throws IOException {
+        Set<String> warnings = new TreeSet<>();
+        DiffPage page = snapshot(to.cut())
+                .diff(from == null ? DiffBound.BEGINNING : bound(from, query), bound(to, query), query, warnings::add);
+        return new DiffWithWarnings(page, List.copyOf(warnings));
     }
 
     private DiffBound bound(DatedCut at, DiffQuery query) throws IOException {
@@ -453,8 +462,16 @@ record LocalSource(LocalParticipant replica) implements Source {
     @Override
     public ActivityReader.Part filteredActivity(Cut from, Cut to, ActivityQuery query, long remaining)
             throws IOException {
+        return activityWithWarnings(from, to, query, remaining).part();
+    }
+
+    @Override
+    public ActivityWithWarnings activityWithWarnings(Cut from, Cut to, ActivityQuery query, long remaining)
+            throws IOException {
+        Set<String> warnings = new TreeSet<>();
         ActivityScan.Bound start = boundOfAll(from);
-        return new ActivityReader.Part(start.entries(), snapshot(to).activity(start, boundOfAll(to), query, remaining));
+        ActivityPage page = snapshot(to).activity(start, boundOfAll(to), query, remaining, warnings::add);
+        return new ActivityWithWarnings(new ActivityReader.Part(start.entries(), page), List.copyOf(warnings));
     }
 
     private ActivityScan.Bound boundOfAll(Cut cut) throws IOException {

@@ -148,6 +148,12 @@ interface Source {
         }
     }
 
+    /** A page of changes, with the warnings of entries that its filters leave out. */
+    record DiffWithWarnings(DiffPage page, List<String> warnings) {}
+
+    /** The same for activity. */
+    record ActivityWithWarnings(ActivityReader.Part part, List<String> warnings) {}
+
     /** {@link DiffTotals} without gaps. */
     record BasicTotals(List<Long> counts, List<DiffTotals.Sum> sums, List<String> currencies) {}
 
@@ -236,6 +242,12 @@ interface Source {
 
     /** As {@link #activity}, with filters that members of 0.3.0 do not know. */
     ActivityReader.Part filteredActivity(Cut from, Cut to, ActivityQuery query, long remaining) throws IOException;
+
+    /** As {@link #filteredDiff}, with warnings that members of 0.4.0 do not know. */
+    DiffWithWarnings diffWithWarnings(@Nullable DatedCut from, DatedCut to, DiffQuery query) throws IOException;
+
+    /** As {@link #filteredActivity}, with warnings that members of 0.4.0 do not know. */
+    ActivityWithWarnings activityWithWarnings(Cut from, Cut to, ActivityQuery query, long remaining) throws IOException;
 
     DueCount countDue(TableName table, long seconds) throws IOException;
 }

@@ -15,6 +15,7 @@ import io.blockdb.db.Hits;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.Operation;
 import io.blockdb.db.Query;
+import io.blockdb.db.RecordChange;
 import io.blockdb.db.Revision;
 import io.blockdb.db.WriteBatch;
 import io.blockdb.raft.calls.Calls;
@@ -212,7 +213,7 @@ final class ListingsTest extends WithThreeShards {
             }
             return Source.BasicDiff.of(new DiffPage(List.of(), DiffTotals.NONE, null, 9));
         });
-        CrossShardDiff diff = new CrossShardDiff(null, null, new DatedCut(shards.reads.cut(), 0));
+        CrossShardDiff diff = new CrossShardDiff(null, null, new DatedCut(shards.reads.cut(), 0), warning -> {});
         assertEquals(DiffTotals.NONE, diff.ask(older, DiffQuery.of(TABLE)).totals());
         DiffTotals unknown = diff.ask(older, DiffQuery.of(TABLE).where("n > 1")).totals();
         assertEquals(-1, DiffTotals.NONE.withGaps(5, List.of()).plus(unknown).compared());
@@ -238,10 +239,38 @@ final class ListingsTest extends WithThreeShards {
                 known.scope(ActivityQuery.Scope.ALL))) {
             assertThrows(NotServedException.class, () -> CrossShardReads.activity(older, cut, cut, query, 1));
         }
-        CrossShardDiff diff = new CrossShardDiff(null, null, new DatedCut(cut, 0));
+        CrossShardDiff diff = new CrossShardDiff(null, null, new DatedCut(cut, 0), warning -> {});
         assertThrows(
                 NotServedException.class,
                 () -> diff.ask(older, DiffQuery.of(TABLE).changedField("n")));
+    }
+
+    @Test
+    void aMemberThatDoesNotWarnIsAskedForTheEntriesOfSeveralUsers() throws IOException {
+        commit("t", new WriteBatch().onBehalfOf("several users", null).put(TABLE, bytes("k"), bytes("v")));
+        RecordChange change = shards.reads
+                .diff(null, new DatedCut(shards.reads.cut(), 0), DiffQuery.of(TABLE), warning -> {})
+                .changes()
+                .get(0);
+        List<ActivityPage.Row> rows = List.of(new ActivityPage.Row("", 0, TABLE, change, null));
+        Source older = Calls.proxy(Source.class, (proxy, method, arguments) -> {
+            boolean found = arguments[2].toString().contains("several users");
+            return switch (method.getName()) {
+                case "activity" ->
+                    new ActivityReader.Part(0, new ActivityPage(found ? rows : List.of(), 1, 0, 0, DiffTotals.NONE));
+                case "diffWithGaps" -> new DiffPage(found ? List.of(change) : List.of(), DiffTotals.NONE, null, 1);
+                default -> throw new NotServedException("the member does not serve " + method.getName());
+            };
+        });
+        Cut cut = shards.reads.cut();
+        List<String> warnings = new ArrayList<>();
+        CrossShardDiff diff = new CrossShardDiff(null, null, new DatedCut(cut, 0), warnings::add);
+        assertEquals(List.of(), diff.ask(older, DiffQuery.of(TABLE).by("ann")).changes());
+        assertEquals(1, warnings.size());
+        ActivityReader.Part part =
+                CrossShardReads.activity(older, cut, cut, ActivityQuery.all().by("ann"), 1, warnings::add);
+        assertEquals(List.of(), part.page().rows());
+        assertEquals(2, warnings.size());
     }
 
     @Test

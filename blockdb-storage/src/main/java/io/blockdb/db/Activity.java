@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param cursor where the same query continues, also after a restart; null if this is the last page
  * @param gaps the fields of the conditions that could not be read in some values, so that entries may be missing
  * @param searched says what was searched and how an author was understood. Show it with an empty list. A server of 0.3.0 leaves it empty
- * @param warnings say what could not be searched
+ * @param warnings say what could not be searched. Each page may have others
  */
 public record Activity(
         List<ActivityEntry> entries,

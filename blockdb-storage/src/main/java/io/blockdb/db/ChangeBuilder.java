@@ -6,6 +6,7 @@ import io.blockdb.db.RecordChange.Event;
 import io.blockdb.db.RecordChange.Kind;
 import io.blockdb.db.RecordChange.Value;
 import io.blockdb.db.find.ChangedField;
+import io.blockdb.db.find.JointAuthors;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -31,6 +32,7 @@ public final class ChangeBuilder<R extends ChangeBuilder.LazyRevision> {
     private final List<LazyEvent> events = new ArrayList<>();
     private long eventCount;
     private boolean hasWantedEvent;
+    private @Nullable String warning;
     private boolean meetsConditions;
     private long baseSequence = -1;
     private boolean afterErased;
@@ -153,14 +155,23 @@ public final class ChangeBuilder<R extends ChangeBuilder.LazyRevision> {
         if (eventCount++ < RecordChange.EVENTS_MAX) {
             events.add(event);
         }
-        if (!hasWantedEvent && query.wants(kind)) {
-            hasWantedEvent = hasWantedAuthor(event) && changesField(kind, older);
+        if (!query.wants(kind)) {
+            return;
+        }
+        if (query.authors().isEmpty()) {
+            hasWantedEvent = hasWantedEvent || changesField(kind, older);
+        } else {
+            noteAuthor(event.get().author(), kind, older);
         }
     }
 
-    private boolean hasWantedAuthor(LazyEvent event) throws IOException {
-        return query.authors().isEmpty()
-                || query.authors().stream().anyMatch(Author.parse(event.get().author())::matches);
+    private void noteAuthor(String author, Kind kind, @Nullable R older) throws IOException {
+        if (query.authors().stream().anyMatch(Author.parse(author)::matches)) {
+            hasWantedEvent = hasWantedEvent || changesField(kind, older);
+        } else if (warning == null) {
+            String found = JointAuthors.warning(author, query.authors(), "");
+            warning = found != null && changesField(kind, older) ? found : null;
+        }
     }
 
     private boolean changesField(Kind kind, @Nullable R older) throws IOException {
@@ -185,6 +196,11 @@ public final class ChangeBuilder<R extends ChangeBuilder.LazyRevision> {
     /** Whether the record has an event of the query's kinds, authors and field, after {@link #end}. */
     boolean hasWantedEvent() {
         return hasWantedEvent;
+    }
+
+    /** After {@link #end}, a warning if an event of several users or references may be what the query asks for; otherwise null. */
+    public @Nullable String warning() {
+        return meetsConditions ? warning : null;
     }
 
     /** The net effect, after {@link #end}. */

@@ -27,6 +27,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -246,7 +247,8 @@ public final class Snapshot {
 
     /**
      * A page of what has happened to the records of a table after an earlier snapshot, up to this one. Both count {@linkplain
-     * #withSinceExpired as they were}.
+     * #withSinceExpired as they were}. A page has no warnings. If you search a followed table for an end user, also search for {@code
+     * several users}, or use {@link #activity(Snapshot, ActivityQuery, String)}, which warns.
      *
      * @param from null to begin before the first entry
      * @throws IllegalArgumentException if it is later than this one, or of another database
@@ -263,8 +265,19 @@ public final class Snapshot {
      */
     @Internal
     public DiffPage diffByIds(@Nullable Snapshot from, DiffQuery query) throws IOException {
+        return diffByIds(from, query, warning -> {});
+    }
+
+    /**
+     * The same, with warnings of left-out entries of several users or references.
+     *
+     * @hidden
+     */
+    @Internal
+    public DiffPage diffByIds(@Nullable Snapshot from, DiffQuery query, Consumer<String> warnings) throws IOException {
         requireSameDatabase(from);
-        DiffPage page = diff(from == null ? DiffBound.BEGINNING : from.bound(Map.of()), bound(Map.of()), query);
+        DiffPage page =
+                diff(from == null ? DiffBound.BEGINNING : from.bound(Map.of()), bound(Map.of()), query, warnings);
         return LargeValues.load(
                 page,
                 query,
@@ -279,7 +292,17 @@ public final class Snapshot {
      */
     @Internal
     public DiffPage diff(DiffBound from, DiffBound to, DiffQuery query) throws IOException {
-        return new DiffExecution(view, moment.blocks(), query, from, to).run();
+        return diff(from, to, query, warning -> {});
+    }
+
+    /**
+     * The same, with warnings of left-out entries of several users or references.
+     *
+     * @hidden
+     */
+    @Internal
+    public DiffPage diff(DiffBound from, DiffBound to, DiffQuery query, Consumer<String> warnings) throws IOException {
+        return new DiffExecution(view, moment.blocks(), query, from, to, warnings).run();
     }
 
     /**
@@ -339,6 +362,22 @@ public final class Snapshot {
     @Internal
     public ActivityPage activity(ActivityScan.Bound from, ActivityScan.Bound to, ActivityQuery query, long remaining)
             throws IOException {
-        return new ActivityScan(view, moment.blocks(), query).run(from, to, remaining);
+        return activity(from, to, query, remaining, warning -> {});
+    }
+
+    /**
+     * The same, with warnings of left-out entries of several users or references.
+     *
+     * @hidden
+     */
+    @Internal
+    public ActivityPage activity(
+            ActivityScan.Bound from,
+            ActivityScan.Bound to,
+            ActivityQuery query,
+            long remaining,
+            Consumer<String> warnings)
+            throws IOException {
+        return new ActivityScan(view, moment.blocks(), query).run(from, to, remaining, warnings);
     }
 }

@@ -13,7 +13,10 @@ import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -39,8 +42,10 @@ public record ActivityReader(Replica first, DatedCut present, Ledgers ledgers) {
          * Reads a page of each ledger.
          *
          * @param remaining for each ledger, the number of entries that are not read yet
+         * @param warnings takes those of entries that the filters leave out, in any thread
          */
-        List<Part> pages(Cut from, Cut to, ActivityQuery query, List<Long> remaining) throws IOException;
+        List<Part> pages(Cut from, Cut to, ActivityQuery query, List<Long> remaining, Consumer<String> warnings)
+                throws IOException;
     }
 
     /**
@@ -62,7 +67,8 @@ public record ActivityReader(Replica first, DatedCut present, Ledgers ledgers) {
                 AuthorSearch.resolve(query.authors(), () -> first.principals().list(), named);
         ActivityQuery share = query.by(author.authors())
                 .limit(Math.min(query.limit(), SHARE_MIN + 2 * query.limit() / at.remaining.size()));
-        List<Source> sources = ledgers.pages(at.from, at.to, share, at.remaining).stream()
+        Set<String> leftOut = new ConcurrentSkipListSet<>();
+        List<Source> sources = ledgers.pages(at.from, at.to, share, at.remaining, leftOut::add).stream()
                 .map(Source::new)
                 .toList();
         ActivityPage page = merge(sources, query.limit());
@@ -75,6 +81,7 @@ public record ActivityReader(Replica first, DatedCut present, Ledgers ledgers) {
                         page.rows().stream().map(ActivityPage.Row::change).toList(), first, named),
                 page.remaining() == 0 ? null : owner + "_" + at.from + "_" + at.to + "_" + remaining,
                 new SearchNotes(author.authors(), SearchSummary.of(query, author), author.warnings())
+                        .with(List.copyOf(leftOut))
                         .with(unknownField(query, at.to))
                         .with(futureStart(request.from())));
     }
@@ -100,7 +107,8 @@ public record ActivityReader(Replica first, DatedCut present, Ledgers ledgers) {
                 cutOf(ReadPoint.NOW.time(0)),
                 to,
                 probe,
-                Collections.nCopies(to.heights().size(), Long.MAX_VALUE));
+                Collections.nCopies(to.heights().size(), Long.MAX_VALUE),
+                warning -> {});
         ActivityPage sample = merge(parts.stream().map(Source::new).toList(), 1);
         return SearchSummary.unknownField(sample.gaps(), sample.remaining() == 0);
     }

@@ -10,6 +10,9 @@ import io.blockdb.db.find.ChangedField;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -31,11 +34,17 @@ public record DiffResult(
         DiffPage read(DiffQuery query) throws IOException;
     }
 
+    /** Computes a page with its warnings. */
+    public interface Search {
+        /** @param warnings takes those of entries that the filters leave out, in any thread */
+        DiffPage read(DiffQuery query, Consumer<String> warnings) throws IOException;
+    }
+
     /**
      * Reads a page, and translates between the ids and the names of principals.
      *
      * @param named whether the caller may see the name of an author's principal
-     * @param history as {@code pages}, but from the first entry on
+     * @param history as {@code search}, but from the first entry on
      * @throws IllegalArgumentException if an empty result only means that an end user was taken for a principal's id
      */
     public static DiffResult read(
@@ -44,13 +53,15 @@ public record DiffResult(
             DiffQuery query,
             Replica replica,
             Predicate<String> named,
-            Pages pages,
+            Search search,
             Pages history)
             throws IOException {
         AuthorSearch author =
                 AuthorSearch.resolve(query.authors(), () -> replica.principals().list(), named);
         List<String> authors = author.authors();
-        DiffPage page = pages.read(query.by(authors));
+        Set<String> leftOut = new ConcurrentSkipListSet<>();
+        DiffPage page = search.read(query.by(authors), leftOut::add);
+        Pages pages = asked -> search.read(asked, warning -> {});
         if (authors.size() == 1
                 && Principal.isId(authors.get(0))
                 && query.position() == null
@@ -64,6 +75,7 @@ public record DiffResult(
                 page,
                 AuthorNames.of(page.changes(), replica, named),
                 new SearchNotes(author.authors(), SearchSummary.of(query, author), author.warnings())
+                        .with(List.copyOf(leftOut))
                         .with(unknownField(query, history)));
     }
 

@@ -1,6 +1,7 @@
 package io.blockdb.service;
 
 import io.blockdb.base.TableName;
+import io.blockdb.db.ActivityPage;
 import io.blockdb.db.ActivityQuery;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Cursor;
@@ -14,9 +15,12 @@ import io.blockdb.db.Snapshot;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.TableRules;
 import io.blockdb.db.TableSize;
+import io.blockdb.db.diff.ActivityScan;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -155,7 +159,7 @@ record LocalMoment(Replica replica, BlockDb db, Snapshot snapshot, boolean isPre
                 query,
                 replica,
                 named,
-                asked -> snapshot.diffByIds(start, asked),
+                (asked, warnings) -> snapshot.diffByIds(start, asked, warnings),
                 asked -> snapshot.diffByIds(null, asked));
     }
 
@@ -186,10 +190,13 @@ record LocalMoment(Replica replica, BlockDb db, Snapshot snapshot, boolean isPre
     }
 
     @Override
-    public List<ActivityReader.Part> pages(Cut from, Cut to, ActivityQuery query, List<Long> remaining)
-            throws IOException {
-        Snapshot start = at(from);
-        return List.of(new ActivityReader.Part(start.sequence(), at(to).activity(start, query, remaining.get(0))));
+    public List<ActivityReader.Part> pages(
+            Cut from, Cut to, ActivityQuery query, List<Long> remaining, Consumer<String> warnings) throws IOException {
+        ActivityScan.Bound start = new ActivityScan.Bound(at(from).sequence(), Map.of());
+        Snapshot end = at(to);
+        ActivityPage page = end.activity(
+                start, new ActivityScan.Bound(end.sequence(), Map.of()), query, remaining.get(0), warnings);
+        return List.of(new ActivityReader.Part(start.entries(), page));
     }
 
     private Snapshot at(Cut cut) throws IOException {

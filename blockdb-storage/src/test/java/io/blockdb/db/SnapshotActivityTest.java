@@ -81,6 +81,14 @@ class SnapshotActivityTest {
     }
 
     @Test
+    void aSearchForAUserWarnsOfSeveralUsers() throws IOException {
+        write("/several users", "k", "{}");
+        Activity page = db.snapshot().activity(null, ALL.by("ann"), null);
+        assertEquals(List.of(), page.entries());
+        assertEquals(1, page.warnings().size());
+    }
+
+    @Test
     void aChangedFieldIsFoundWhereverItMayHaveChanged() throws IOException {
         write("/ann", "added", "{'n':1}");
         write("/ann", "other", "{'n':{'a':1,'b':2},'m':1}", "{'m':2, 'n':{'b':2,'a':1}}");

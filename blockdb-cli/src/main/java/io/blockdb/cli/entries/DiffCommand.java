@@ -47,7 +47,7 @@ import picocli.CommandLine.Option;
             "what has happened after March. A record that was changed and changed back is listed too.",
             "Exit code 1: --where met a value of another type, or a field that no value has. Or --sum found",
             "only unreadable values and zeros. Or the list is empty, and you may not look up the author's name",
-            "or no value has the --changed-field.",
+            "or no value has the --changed-field, or entries of several users or references were left out.",
             "Exit code 3: the table does not exist.",
             "",
             "Examples:",
@@ -153,6 +153,7 @@ public final class DiffCommand extends BaseCommand {
         DiffTotals totals = DiffTotals.NONE;
         ReadPoint start = first;
         byte[] next = null;
+        List<String> warnings = List.of();
         DiffResult result;
         do {
             session().cancellation().check();
@@ -161,10 +162,11 @@ public final class DiffCommand extends BaseCommand {
                 handler.accept(change, result.names());
             }
             totals = totals.plus(result.page().totals());
+            warnings = result.notes().with(warnings).warnings();
             start = result.start();
             next = result.page().next();
         } while (next != null);
-        return new Listing(totals, result.notes());
+        return new Listing(totals, result.notes().with(warnings));
     }
 
     /** The values that the printer needs and the change lacks, by their sequences. */

@@ -47,7 +47,6 @@ final class DiffPrinter {
     private final DiffQuery query;
     private final TotalsBuilder listed;
     private final ChangeFormat shown;
-    private final SeveralUsersWarning severalUsers;
     private final @Nullable FieldCsv csv;
 
     /** Null if the output is for people, has only totals, or has columns for fields. */
@@ -59,7 +58,6 @@ final class DiffPrinter {
         this.format = format;
         this.query = query;
         this.listed = new TotalsBuilder(query.sum());
-        this.severalUsers = new SeveralUsersWarning(session.messages(), query.authors());
         this.shown = new ChangeFormat(session, query.output() == DiffQuery.Content.VALUES, false);
         this.csv = fields == null ? null : new FieldCsv(shown, List.of(), fields);
         this.rows = csv != null || format == OutputFormat.TABLE || query.output() == DiffQuery.Content.TOTALS
@@ -84,7 +82,6 @@ final class DiffPrinter {
      */
     void add(RecordChange change, Map<String, String> names, LongFunction<@Nullable Value> others) throws IOException {
         listed.add(change);
-        severalUsers.check(change);
         if (csv != null) {
             csv.add(List.of(), change, names);
         } else if (rows != null) {

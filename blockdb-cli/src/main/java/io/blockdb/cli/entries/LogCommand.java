@@ -38,7 +38,8 @@ import picocli.CommandLine.Option;
             "A moment is the height of a block, a time, or the end of a date in UTC. Nothing proves that the",
             "list is complete. 'history' shows more of a record, and 'receipt --sequence' proves an entry.",
             "Exit code 1: --where met a value of another type, or a field that no value has. Or the list is",
-            "empty, and your role did not allow all of the search, or no value has the --changed-field.",
+            "empty, and your role did not allow all of the search, or no value has the --changed-field,",
+            "or entries of several users or references were left out.",
             "",
             "Examples:",
             "  blockdb-cli log --author ann --from 2026-12-13 --to 2026-12-20",
@@ -137,7 +138,7 @@ public final class LogCommand extends BaseCommand {
         long examined = 0;
         DiffTotals gaps = DiffTotals.NONE;
         String next = cursor;
-        SearchNotes notes;
+        SearchNotes notes = new SearchNotes(List.of(), "", List.of());
         try (ProgressBar progress = new ProgressBar(session(), "Searching", true)) {
             do {
                 ActivityQuery rest = query.limit((int) Math.min(query.limit(), wanted - found));
@@ -154,7 +155,7 @@ public final class LogCommand extends BaseCommand {
                     printer.add(row, result.names());
                 }
                 next = result.cursor();
-                notes = result.notes();
+                notes = result.notes().with(notes.warnings());
                 if (printer.flush()) {
                     resume = next;
                 }

@@ -42,7 +42,6 @@ final class LogPrinter {
             Column.text("description", ""));
 
     private final ChangeFormat shown;
-    private final SeveralUsersWarning severalUsers;
 
     /** Whether CSV has a column for descriptions. A list of only records needs none. */
     private final boolean describes;
@@ -52,7 +51,6 @@ final class LogPrinter {
 
     /** @param fields those with columns in CSV; empty for all */
     LogPrinter(CliSession session, OutputFormat format, ActivityQuery query, List<String> fields) {
-        this.severalUsers = new SeveralUsersWarning(session.messages(), query.authors());
         this.shown = new ChangeFormat(session, !query.keysOnly(), true);
         this.describes = query.scope() != ActivityQuery.Scope.RECORDS;
         List<String> leading =
@@ -67,7 +65,6 @@ final class LogPrinter {
     void add(ActivityPage.Row row, Map<String, String> names) throws IOException {
         ActivityEntry entry = row.toEntry(names);
         RecordChange change = row.change();
-        severalUsers.check(change);
         Long before = change.before() == null ? null : change.before().sequence();
         String heading = row.table() + " " + Text.shown(change.key());
         if (csv != null) {

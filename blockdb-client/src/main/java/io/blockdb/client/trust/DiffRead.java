@@ -145,6 +145,7 @@ public final class DiffRead {
                             ReadPoint.NOW.dated(to.cut(), toTime),
                             asked.keysOnly().after(next));
             result.names().forEach(this::refuseName);
+            result.notes().leftOut().forEach(DiffRead::refuseLeftOut);
             DiffPage page = result.page();
             for (RecordChange hint : page.changes()) {
                 if (!query.range().contains(hint.key()) || Arrays.compareUnsigned(hint.key(), previous) <= 0) {
@@ -169,6 +170,11 @@ public final class DiffRead {
                     "the name of an author is not proved: give the id. The server says that '" + name + "' has the id "
                             + id);
         }
+    }
+
+    /** A verdict has no place for a warning, and would clear a user who may have made more changes. */
+    private static void refuseLeftOut(String warning) {
+        throw new IllegalArgumentException("a verified list for this author could lack changes.  " + warning);
     }
 
     private static UnprovedException unproved(byte[] key, String problem) {
@@ -226,7 +232,7 @@ public final class DiffRead {
         findings.leavesOpen(Caveat.ERASURES);
         findings.demandTimes();
         if (!query.authors().isEmpty()) {
-            hints(query, hint -> {}); // Only to refuse a name.
+            hints(query, hint -> {}); // Only to refuse a name or left-out entries.
         }
         Set<byte[]> erased = new TreeSet<>(Arrays::compareUnsigned);
         hints(
@@ -288,7 +294,9 @@ public final class DiffRead {
                                             RecordChange.Kind.ERASED, sequence, erasure.timestamp(), erasure.author()));
                 }
             }
-            return conditions.end(change) ? change.build(key) : null;
+            boolean listed = conditions.end(change);
+            Optional.ofNullable(change.warning()).ifPresent(DiffRead::refuseLeftOut);
+            return listed ? change.build(key) : null;
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -11,6 +11,7 @@ import io.blockdb.db.DiffQuery;
 import io.blockdb.db.RecordChange;
 import io.blockdb.db.RecordChange.Kind;
 import io.blockdb.db.find.ChangedField;
+import io.blockdb.db.find.JointAuthors;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.index.IndexValue;
 import io.blockdb.db.state.BlockInfoCache;
@@ -23,10 +24,12 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Deque;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,6 +49,11 @@ public final class ActivityScan {
     private final BlockInfoCache blocks;
     private final ActivityQuery query;
     private final ChangeFilter conditions;
+
+    /** Compares the entries that are left out, so that their gaps do not count. */
+    private final ChangeFilter conditionsOfLeftOut;
+
+    private final Set<String> warnings = new LinkedHashSet<>();
     private final @Nullable ChangedField field;
     private final List<ActivityPage.Row> rows = new ArrayList<>();
     private long work;
@@ -53,6 +61,9 @@ public final class ActivityScan {
 
     /** The last author that was not wanted. The entries of a batch share theirs. */
     private @Nullable String unwanted;
+
+    /** The warning that an entry of that author causes, if it passes the other filters. */
+    private @Nullable String warningOfUnwanted;
 
     /**
      * One end of a period, for all tables.
@@ -74,11 +85,16 @@ public final class ActivityScan {
         this.blocks = blocks;
         this.query = query;
         this.field = query.changedField().isEmpty() ? null : ChangedField.parse(query.changedField());
-        this.conditions = new ChangeFilter(DiffQuery.of(TableName.DEFAULT).where(query.where()), done -> work += done);
+        DiffQuery where = DiffQuery.of(TableName.DEFAULT).where(query.where());
+        this.conditions = new ChangeFilter(where, done -> work += done);
+        this.conditionsOfLeftOut = new ChangeFilter(where, done -> work += done);
     }
 
-    /** @param remaining only so many of the oldest entries of the period are left to read */
-    public ActivityPage run(Bound from, Bound to, long remaining) throws IOException {
+    /**
+     * @param remaining only so many of the oldest entries of the period are left to read
+     * @param warned takes the warnings of {@link JointAuthors}
+     */
+    public ActivityPage run(Bound from, Bound to, long remaining, Consumer<String> warned) throws IOException {
         view.checkComplete();
         Set<TableName> adminTables = query.scope() == ActivityQuery.Scope.RECORDS || query.comparesValues()
                 ? Set.of()
@@ -101,7 +117,7 @@ public final class ActivityScan {
             EntryLeaf leaf = block.leaf(index);
             reached = block.header().timestamp();
             work++;
-            if (to.has(sequence, leaf) && !from.has(sequence, leaf) && isWanted(leaf.author())) {
+            if (to.has(sequence, leaf) && !from.has(sequence, leaf) && isToExamine(leaf.author())) {
                 if (adminTables.contains(leaf.table())) {
                     examineAdmin(sequence, leaf, block.header());
                 } else if (query.scope() != ActivityQuery.Scope.ADMIN) {
@@ -113,13 +129,19 @@ public final class ActivityScan {
             }
         }
         conditions.keepGaps();
+        warnings.forEach(warned);
         return new ActivityPage(rows, end - sequence, sequence - from.entries, reached, conditions.gaps());
     }
 
-    private boolean isWanted(String author) {
-        boolean wanted = !author.equals(unwanted) && query.wantsAuthor(author);
-        unwanted = wanted ? unwanted : author;
-        return wanted;
+    private boolean isToExamine(String author) {
+        if (!author.equals(unwanted)) {
+            if (query.wantsAuthor(author)) {
+                return true;
+            }
+            unwanted = author;
+            warningOfUnwanted = JointAuthors.warning(author, query.authors(), query.reference());
+        }
+        return warningOfUnwanted != null && !warnings.contains(warningOfUnwanted);
     }
 
     private boolean isWanted(Kind kind) {
@@ -156,9 +178,10 @@ public final class ActivityScan {
         Indexed before = isPut && base != null && base.stored.hides(block.timestamp()) ? null : base;
         Indexed after = isPut ? newest(table, key, sequence + 1) : null;
         kind = isPut && before != null ? Kind.CHANGED : kind;
+        ChangeFilter filter = leaf.author().equals(unwanted) ? conditionsOfLeftOut : conditions;
         if (isWanted(kind)
                 && changesField(kind, before, after)
-                && (query.where().isBlank() || matches(after) || matches(before))) {
+                && (query.where().isBlank() || matches(filter, after) || matches(filter, before))) {
             RecordChange.Event event = new RecordChange.Event(kind, subject, block.timestamp(), leaf.author());
             RecordChange change = new RecordChange(
                     key, kind, value(before), value(after), null, List.of(event), 1, base == null ? -1 : base.sequence);
@@ -188,8 +211,12 @@ public final class ActivityScan {
     }
 
     private void add(ActivityPage.Row row) {
-        rows.add(row);
-        bytes += row.size();
+        if (row.event().author().equals(unwanted)) {
+            warnings.add(Objects.requireNonNull(warningOfUnwanted));
+        } else {
+            rows.add(row);
+            bytes += row.size();
+        }
     }
 
     private boolean changesField(Kind kind, @Nullable Indexed before, @Nullable Indexed after) throws IOException {
@@ -213,8 +240,8 @@ public final class ActivityScan {
         return hit == null ? null : new Indexed(table, key, hit.sequence(), IndexValue.decode(hit));
     }
 
-    private boolean matches(@Nullable Indexed revision) throws IOException {
-        return revision != null && conditions.matches(revision.key, read(revision));
+    private boolean matches(ChangeFilter filter, @Nullable Indexed revision) throws IOException {
+        return revision != null && filter.matches(revision.key, read(revision));
     }
 
     /** Null if there is no value, or it may not be read. For system tables, the query's scope stands for that right. */

@@ -23,6 +23,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -56,6 +57,7 @@ public final class DiffExecution {
     private final Span period;
     private final ChangeFilter conditions;
     private final TotalsBuilder totals;
+    private final Consumer<String> warnings;
     private final List<RecordChange> changes = new ArrayList<>();
 
     /** False if no value of the table was erased in the period. */
@@ -66,7 +68,13 @@ public final class DiffExecution {
     private long bytes;
 
     /** @throws IllegalArgumentException if the period ends before it begins */
-    public DiffExecution(ReadView view, BlockInfoCache blocks, DiffQuery query, DiffBound from, DiffBound to) {
+    public DiffExecution(
+            ReadView view,
+            BlockInfoCache blocks,
+            DiffQuery query,
+            DiffBound from,
+            DiffBound to,
+            Consumer<String> warnings) {
         if (from.entries() > to.entries()) {
             throw new IllegalArgumentException("the period ends before it begins: 'from' must be the earlier moment");
         }
@@ -76,6 +84,7 @@ public final class DiffExecution {
         this.query = query;
         this.from = from;
         this.to = to;
+        this.warnings = warnings;
         this.period = new Span(from.entries(), to.end());
         this.conditions = new ChangeFilter(query, done -> extraWork += done);
         this.totals = new TotalsBuilder(query.sum());
@@ -234,6 +243,10 @@ public final class DiffExecution {
         extraWork += WORK_OF_LOOKUP;
         if (conditions.end(change)) {
             add(key, change);
+        }
+        String warning = change.warning();
+        if (warning != null) {
+            warnings.accept(warning);
         }
     }
 

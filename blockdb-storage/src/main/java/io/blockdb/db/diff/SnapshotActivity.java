@@ -45,11 +45,13 @@ public record SnapshotActivity(ReadView view, BlockInfoCache blocks) {
 
     private Activity page(long start, long remaining, ActivityQuery query) throws IOException {
         AuthorSearch author = AuthorSearch.resolve(query.authors(), () -> PrincipalReader.list(view), id -> true);
+        List<String> warnings = new ArrayList<>(author.warnings());
         ActivityPage page = new ActivityScan(view, blocks, query.by(author.authors()))
                 .run(
                         new ActivityScan.Bound(start, Map.of()),
                         new ActivityScan.Bound(view.entries(), Map.of()),
-                        remaining);
+                        remaining,
+                        warnings::add);
         List<ActivityEntry> entries = new ArrayList<>();
         for (ActivityPage.Row row : page.rows()) {
             String recorded = row.event().author();
@@ -58,6 +60,6 @@ public record SnapshotActivity(ReadView view, BlockInfoCache blocks) {
         }
         String next = page.remaining() == 0 ? null : view.state().ledgerId() + "_" + start + "_" + page.remaining();
         return new Activity(
-                List.copyOf(entries), next, page.gaps().gaps(), SearchSummary.of(query, author), author.warnings());
+                List.copyOf(entries), next, page.gaps().gaps(), SearchSummary.of(query, author), List.copyOf(warnings));
     }
 }

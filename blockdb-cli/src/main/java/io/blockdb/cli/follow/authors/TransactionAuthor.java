@@ -1,7 +1,6 @@
 package io.blockdb.cli.follow.authors;
 
 import io.blockdb.base.Author;
-import io.blockdb.base.SeveralUsers;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -14,14 +13,16 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TransactionAuthor {
 
-    /** Joins references. {@code Author.matches} knows this text. */
+    /** Searches warn of this end user: {@code JointAuthors} knows the text. */
+    private static final String SEVERAL_USERS = "several users";
+
+    /** Joins references. {@code JointAuthors} knows this text too. */
     private static final String ALSO = " | also ";
 
     /** More than an author has room for. */
     private static final int REFERENCES_MAX = 16;
 
     private final Pattern marks;
-    private final SeveralUsers users = new SeveralUsers();
     private final List<String> references = new ArrayList<>();
     private String first = "";
     private boolean several;
@@ -39,7 +40,6 @@ public final class TransactionAuthor {
         if (!claim.user().isEmpty()) {
             first = first.isEmpty() ? claim.user() : first;
             several |= !first.equals(claim.user());
-            users.add(claim.user());
             changedAfterLastName = false;
         }
         String reference = claim.reference();
@@ -78,10 +78,10 @@ public final class TransactionAuthor {
      * @param mark empty for none
      */
     public Author withMark(String mark) {
-        if (!several && (first.isEmpty() || SeveralUsers.is(first))) {
+        if (!several && (first.isEmpty() || first.equals(SEVERAL_USERS))) {
             return Author.NONE;
         }
-        String user = several ? users.endUser() : first;
+        String user = several ? SEVERAL_USERS : first;
         String end = mark.isEmpty() ? "" : " | " + mark;
         for (int count = references.size(); count > 0; count--) {
             String rest = count < references.size() ? ALSO + "others" : "";
@@ -90,7 +90,8 @@ public final class TransactionAuthor {
                 return author;
             }
         }
-        return ifValid(user, end.isEmpty() ? null : end.strip());
+        String rest = (references.size() > 1 ? ALSO + "others" : "") + end;
+        return ifValid(user, rest.isEmpty() ? null : rest.strip());
     }
 
     private static Author ifValid(String user, @Nullable String reference) {

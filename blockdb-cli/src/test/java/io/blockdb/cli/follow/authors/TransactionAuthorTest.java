@@ -1,7 +1,6 @@
 package io.blockdb.cli.follow.authors;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.List;
 import java.util.regex.Pattern;
@@ -34,9 +33,9 @@ class TransactionAuthorTest {
                 "{'why':'cu",
                 "{'user':",
                 "{",
-                "{'user':'several users: f5cbb140'}")) {
+                "{'user':'several users'}")) {
             assertEquals("", author("", other), other);
-            assertTrue(author("", other, "{'user':'ann'}").startsWith("/several users: "), other);
+            assertEquals("/several users", author("", other, "{'user':'ann'}"), other);
         }
     }
 
@@ -52,5 +51,6 @@ class TransactionAuthorTest {
         assertEquals("/ann#T-1 | also T-2", author("", first, "{'reference':'marked'}", "{'reference':'T-2'}", first));
         assertEquals("/ann#T-1 | also others | marked", author("marked", first, longest));
         assertEquals("/ann#| marked", author("marked", longest));
+        assertEquals("/ann#| also others", author("", longest, first));
     }
 }

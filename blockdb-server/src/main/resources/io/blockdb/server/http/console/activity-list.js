@@ -1,6 +1,7 @@
 // Loads the entries of all tables, the newest first. The server chooses them, and a receipt proves each one.
 
 import { fetchAllChanges, fetchChanges } from "./change-export.js";
+import { withWarnings } from "./change-search.js";
 import { RefusedError } from "./client/index.js";
 import { Check, Mismatch, worstOf } from "./marks.js";
 import { proveListed } from "./proofs.js";
@@ -115,7 +116,7 @@ export class ActivityList {
     page.lengths.set("activity", this.#wanted);
     const pageSize = Math.min(this.#wanted - this.rows.length, 1000);
     const { changes, answer, notes, cursor } = await this.#fetch(pageSize);
-    this.notes = { ...notes, warnings: [...notes.warnings, ...(this.#withoutRules ? [WITHOUT_RULES] : [])] };
+    this.notes = withWarnings(notes, [...this.notes.warnings, ...(this.#withoutRules ? [WITHOUT_RULES] : [])]);
     this.rows.push(
       ...(await Promise.all(
         changes.map((one) => activityRow(page, one, !one.description && page.user.reads(one.table))),
@@ -130,6 +131,9 @@ export class ActivityList {
   /** The rows and all that follow them, as the server lists them. */
   all = () => {
     const begun = { changes: this.rows.map(({ change }) => change), cursor: this.#question.cursor };
-    return fetchAllChanges(this.#page, "activity", this.#question, begun);
+    return fetchAllChanges(this.#page, "activity", this.#question, begun, (warnings) => {
+      this.notes = withWarnings(this.notes, warnings);
+      this.#page.redraw();
+    });
   };
 }

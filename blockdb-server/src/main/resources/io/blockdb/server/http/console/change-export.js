@@ -76,8 +76,9 @@ export async function fetchChanges(
  * @param {"diff" | "activity"} route
  * @param {Question} question
  * @param {{changes: Change[], cursor?: string}} [begun] the part that is already loaded
+ * @param {(warnings: string[]) => void} [onWarnings] takes those of the pages after the first
  */
-export async function fetchAllChanges(page, route, question, begun) {
+export async function fetchAllChanges(page, route, question, begun, onWarnings) {
   const all = [];
   let bytes = 0;
   let next = begun ?? (await fetchChanges(page, route, question));
@@ -99,7 +100,9 @@ export async function fetchAllChanges(page, route, question, begun) {
     if (!next.cursor) {
       return all;
     }
-    next = await fetchChanges(page, route, { ...question, cursor: next.cursor });
+    const following = await fetchChanges(page, route, { ...question, cursor: next.cursor });
+    onWarnings?.(following.notes.warnings);
+    next = following;
   }
 }
 

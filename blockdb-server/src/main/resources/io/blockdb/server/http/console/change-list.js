@@ -1,6 +1,7 @@
 // Loads the changes of a table between two moments, portion by portion, with their marks.
 
 import { fetchAllChanges, fetchChanges } from "./change-export.js";
+import { withWarnings } from "./change-search.js";
 import { toBase64 } from "./client/codec.js";
 import { Verdict } from "./client/index.js";
 import { parseAuthor } from "./client/verifier/author.js";
@@ -75,11 +76,14 @@ export class ChangeList {
       const db = (complete && source.states) || source.db;
       const pageSize = complete ? undefined : SHOWN_AT_ONCE + 1;
       const list = new ChangeList(page, source, question, async function* (verdict) {
-        for await (const change of db.diff({ ...question, pageSize, verdict, signal: page.signal })) {
+        const changes = db.diff({ ...question, pageSize, verdict, signal: page.signal });
+        for await (const change of changes) {
+          list.warn(changes.warnings);
           if (keeps(change)) {
             yield change;
           }
         }
+        list.warn(changes.warnings);
       });
       await list.showMore(page.lengths.get("changes"));
       list.authorName = await list.#nameOf(question.author ?? "");
@@ -87,10 +91,16 @@ export class ChangeList {
     });
   }
 
+  /** @param {string[]} warnings of any page */
+  warn(warnings) {
+    this.notes = withWarnings(this.notes, warnings);
+  }
+
   /** A verified diff passes on no words of the server. They matter only for an empty list, and for the name of an author. */
   async withNotes() {
     if (this.rows.length === 0 || this.question.author) {
-      this.notes = (await fetchChanges(this.#page, "diff", { ...this.question, onGaps: undefined, pageSize: 1 })).notes;
+      const { notes } = await fetchChanges(this.#page, "diff", { ...this.question, onGaps: undefined, pageSize: 1 });
+      this.notes = withWarnings(notes, this.notes.warnings);
     }
     return this;
   }

@@ -152,6 +152,9 @@ export function changeSearch(page, path, fields, records) {
 
 /** @typedef {{searched: string, warnings: string[]}} Notes what the server has searched, and what it could not */
 
+/** @type {(notes: Notes, more: string[]) => Notes} Each page of a list may have other warnings. */
+export const withWarnings = (notes, more) => ({ ...notes, warnings: [...new Set([...notes.warnings, ...more])] });
+
 /** @param {Notes} notes */
 export const warningsView = ({ warnings }) =>
   warnings.map((warning) => notice("warn", stored(warning, NOTE_LENGTH_MAX)));

@@ -85,7 +85,8 @@ export async function open(page) {
   if (list.more) {
     // The list is of use without its length.
     page.db.diffTotals({ ...list.question, signal: page.signal }).then(
-      ({ added, changed, deleted, expired, erased }) => {
+      ({ added, changed, deleted, expired, erased, warnings = [] }) => {
+        list.warn(warnings);
         total = added + changed + deleted + expired + erased;
         page.redraw();
       },

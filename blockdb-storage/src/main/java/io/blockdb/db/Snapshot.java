@@ -26,10 +26,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The database as it is now, or as it was at some height. Later writes do not show. A snapshot holds no resources and
@@ -38,6 +42,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: any thread.
  */
 public final class Snapshot {
+    private static final Logger LOG = LoggerFactory.getLogger(Snapshot.class);
+
     private final ReadView view;
     private final ReadViewFactory.Moment moment;
     private final FieldIndexes indexes;
@@ -247,15 +253,18 @@ public final class Snapshot {
 
     /**
      * A page of what has happened to the records of a table after an earlier snapshot, up to this one. Both count {@linkplain
-     * #withSinceExpired as they were}. A page has no warnings. If you search a followed table for an end user, also search for {@code
-     * several users}, or use {@link #activity(Snapshot, ActivityQuery, String)}, which warns.
+     * #withSinceExpired as they were}. If a search for an end user leaves out entries of {@code several users},
+     * it logs a warning. {@link #activity(Snapshot, ActivityQuery, String)} returns that warning with its page.
      *
      * @param from null to begin before the first entry
      * @throws IllegalArgumentException if it is later than this one, or of another database
      */
     public DiffPage diff(@Nullable Snapshot from, DiffQuery query) throws IOException {
         AuthorSearch author = AuthorSearch.resolve(query.authors(), () -> PrincipalReader.list(view), id -> true);
-        return diffByIds(from, query.by(author.authors()));
+        Set<String> warnings = new TreeSet<>();
+        DiffPage page = diffByIds(from, query.by(author.authors()), warnings::add);
+        warnings.forEach(warning -> LOG.warn("a diff of {}: {}", query.table(), warning));
+        return page;
     }
 
     /**

@@ -55,7 +55,9 @@ class InitTest {
 
     @Test
     void theServerReadsSecureSettings() throws Exception {
-        Path backup = temp.resolve("a \"quoted\" \\ bäckup");
+        // In the locale C, Java has only ASCII for the names of files.
+        String word = "UTF-8".equals(System.getProperty("sun.jnu.encoding")) ? "bäckup" : "backup";
+        Path backup = temp.resolve("a \"quoted\" \\ " + word);
         init(books, "--host", "DB.example,192.0.2.5,[2001:db8::1]", "--port", "8443", "--backup-url", backup)
                 .done();
 

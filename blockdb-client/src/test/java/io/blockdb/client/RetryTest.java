@@ -79,6 +79,7 @@ class RetryTest {
     }
 
     @Test
+    @Tag("gate")
     void aCommitWhoseAnswersNameNoLedgerIsInDoubt() throws Exception {
         answering(Reply.json(200, COMMIT.replace(ID, "") + ",\"tx_id\":\"t\",\"state\":\"committed\"}"));
         assertThrows(OutcomeUnknownException.class, client.begin()::commit);

@@ -29,6 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** OpenSSL answers our requests, and makes the stamps that must be refused. */
+@Tag("gate")
 class TimeStampTest {
     private static final Checkpoint CHECKPOINT = checkpoint(7);
     private static final byte[] REQUEST = TimeStamp.request(CHECKPOINT, 0x80L);
@@ -81,7 +82,6 @@ class TimeStampTest {
     }
 
     @Test
-    @Tag("gate")
     void olderFormsAndRsaAreUnderstood() throws Exception {
         authority.certify("rsa", "", "-newkey rsa:2048", FOR_STAMPS);
         byte[] old = authority.reply(REQUEST, "-section old -signer rsa.pem -inkey rsa.key");
@@ -96,7 +96,6 @@ class TimeStampTest {
     }
 
     @Test
-    @Tag("gate")
     void onlyACertificateForStampsMaySign() throws Exception {
         assertEquals(
                 "CN=tsa", TimeStamp.parse(signed(fresh(), "tsa", " -cades")).verify(CHECKPOINT, roots));
@@ -186,7 +185,6 @@ class TimeStampTest {
 
     /** Some bytes around the signed parts carry no meaning. A change of any other is refused. */
     @Test
-    @Tag("gate")
     void noFlippedBitChangesWhatAStampSays() throws Exception {
         TimeStamp original = TimeStamp.parse(reply);
         String all = new String(reply, StandardCharsets.ISO_8859_1);

@@ -174,6 +174,15 @@ class LedgerVolumeTest {
     @Test
     @Tag("posix")
     @DisabledOnOs(OS.WINDOWS)
+    void aBrokenLinkToTheDatabaseNamesItsTarget(@TempDir Path temp) throws IOException {
+        Path link = Files.createSymbolicLink(temp.resolve("data"), temp.resolve("gone"));
+        IOException refusal = assertThrows(IOException.class, () -> BlockDb.open(link, Options.defaults()));
+        assertTrue(refusal.getMessage().contains("link to " + temp.resolve("gone")), refusal::toString);
+    }
+
+    @Test
+    @Tag("posix")
+    @DisabledOnOs(OS.WINDOWS)
     void twoDirectoriesWithOneLedgerHaveOneWriter(@TempDir Path temp) throws IOException {
         Path first = temp.resolve("first");
         Path second = Files.createDirectory(temp.resolve("second"));

@@ -137,6 +137,7 @@ class ThinSegmentsTest {
 
     @Test
     @Tag("no-flags")
+    @Tag("gate")
     void readersThatHaveMappedTheOldFileGoOn(@TempDir Path directory) throws IOException {
         root = directory;
         Options options = options(Environment.system().fileSystem());

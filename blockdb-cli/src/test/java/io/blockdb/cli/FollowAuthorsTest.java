@@ -1,5 +1,6 @@
 package io.blockdb.cli;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -7,13 +8,20 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.blockdb.base.TableName;
 import io.blockdb.client.AsOf;
 import io.blockdb.client.Key;
+import io.blockdb.client.wire.ResponseFields;
 import io.blockdb.db.DiffQuery;
+import java.io.StringReader;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Random;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.postgresql.PGConnection;
 
 /** No message of a transaction is lost, and no user gets the change of another. */
 @Tag("gate")
@@ -35,6 +43,10 @@ class FollowAuthorsTest extends FollowFixture {
 
     private static String update(int id) {
         return "UPDATE t SET v = v || '!' WHERE id = " + id + ";";
+    }
+
+    private static String inSavepoint(String statements) {
+        return "SAVEPOINT s;" + statements + "RELEASE s;";
     }
 
     private String author(int id) {
@@ -120,6 +132,122 @@ class FollowAuthorsTest extends FollowFixture {
     }
 
     @Test
+    void aNameInASavepointPrecedesTheNextChange() throws Exception {
+        assertEquals("1 'ann'; 2 'bob'", usersOfRows(commit(ANN + update(1) + inSavepoint(BOB) + update(2))));
+        assertEquals(
+                "3 (unknown); 1 'ann'; 2 'bob'",
+                usersOfRows(commit(update(3) + ANN + update(1) + inSavepoint(BOB) + update(2))));
+    }
+
+    @Test
+    void randomSavepointsMoveNoRowToAnotherUser() throws Exception {
+        long seed = Long.getLong("blockdb.seed", 1);
+        Random random = new Random(seed);
+        query("CREATE FUNCTION run(statement text) RETURNS void LANGUAGE plpgsql AS"
+                + " 'BEGIN EXECUTE statement; EXCEPTION WHEN division_by_zero THEN NULL; END'");
+        Map<String, String> expected = new HashMap<>();
+        int id = 10;
+        for (int transaction = 0; transaction < 40; transaction++) {
+            query("BEGIN");
+            for (String user : List.of("ann", "bob", "cy")) {
+                query(nest(random, say("{\"user\":\"" + user + "\"}")));
+                int from = id;
+                for (int left = 1 + random.nextInt(4); left > 0; left--) {
+                    expected.put(Integer.toString(id++), user);
+                }
+                String insert = "INSERT INTO t SELECT generate_series(" + from + ", " + (id - 1) + ")";
+                switch (random.nextInt(3)) {
+                    case 0 -> copy(from, id, "v");
+                    case 1 -> query(nest(random, insert + " ON CONFLICT DO NOTHING;"));
+                    default -> query(nest(random, insert + ";"));
+                }
+            }
+            query("COMMIT");
+        }
+        sync("t");
+        assertEquals(expected, listedUsers(), "seed " + seed);
+    }
+
+    private static String nest(Random random, String statement) {
+        return switch (random.nextInt(6)) {
+            case 0 -> inSavepoint(nest(random, statement));
+            case 1 -> "SAVEPOINT unreleased;" + nest(random, statement);
+            case 2 -> nest(random, statement) + inSavepoint(BOB + update(1) + "ROLLBACK TO s;");
+            case 3 -> "SELECT run($$" + statement + "$$);";
+            default -> statement;
+        };
+    }
+
+    private void copy(int from, int to, String value) throws Exception {
+        StringBuilder rows = new StringBuilder();
+        for (int id = from; id < to; id++) {
+            rows.append(id).append('\t').append(value).append('\n');
+        }
+        sql.unwrap(PGConnection.class)
+                .getCopyAPI()
+                .copyIn("COPY t (id, v) FROM STDIN", new StringReader(rows.toString()));
+    }
+
+    /** The users that the records list for each key. */
+    private Map<String, String> listedUsers() throws Exception {
+        Map<String, String> users = new HashMap<>();
+        for (String json : recorded("commit")) {
+            for (ResponseFields user :
+                    ResponseFields.parse(json.getBytes(UTF_8)).objectsIfAny("users", each -> each)) {
+                for (String key : user.object("rows").items("public.t", String.class)) {
+                    users.merge(key, user.text("user", ""), (one, other) -> one + ", " + other);
+                }
+            }
+        }
+        return users;
+    }
+
+    /** These rows share a page and an LSN, and their text has 2 MB. A relation precedes them. */
+    @Test
+    void aNamePrecedesAllRowsOfALongCopy() throws Exception {
+        query("ALTER TABLE t ADD n numrange DEFAULT 'empty'; ALTER TABLE t ALTER n SET DEFAULT numrange(0, 1e50000)");
+        sync("t");
+        query("BEGIN;" + ANN + inSavepoint(BOB));
+        copy(10, 50, "v");
+        query("COMMIT");
+        sync("t");
+        assertEquals(Collections.nCopies(40, "bob"), List.copyOf(listedUsers().values()));
+    }
+
+    @Test
+    void anEmptyUserEndsAClaimButIsNotAnotherUser() throws Exception {
+        for (String nobody : List.of("{\"user\":null}", "{\"user\":\"\"}")) {
+            String changes = ANN + say("{}") + update(1) + say(nobody) + update(2);
+            says(0, "messages: [{\"user\":\"ann\"},{}," + nobody + "]", follow("--show " + commit(changes)));
+            assertEquals("/ann", author(2));
+            assertEquals("1 'ann'; 2 (unknown); 3 'bob'", usersOfRows(commit(changes + BOB + update(3))));
+        }
+    }
+
+    @Test
+    void messagesThatAreNotTransactionalCauseOneWarning() throws Exception {
+        query("SELECT pg_logical_emit_message(false, 'other', '');" + update(1));
+        assertFalse(follow("--once").err().contains("Pass true"));
+        for (int id = 1; id <= 3; id++) {
+            query(ANN.replace("true", "false") + update(id));
+        }
+        String warnings = follow("--once").err();
+        assertEquals(
+                1, warnings.lines().filter(line -> line.contains("Pass true")).count(), warnings);
+        assertEquals(4, recorded("commit").size());
+    }
+
+    @Test
+    void theErrorForTheIdOfASavepointLeadsToItsTransaction() throws Exception {
+        String xid = commit(inSavepoint(update(1)));
+        CliHarness.Result refused = follow("--show " + query("SELECT xmin FROM t WHERE id = 1"));
+        says(1, "savepoint", refused);
+        String advice = refused.err().replaceAll("(?s).*run: |'", "").strip();
+        String command = advice.replace("SCHEMA.TABLE", "public.t").replace("KEY", "1");
+        says(0, "\"xid\":" + xid, cli.run(command.split(" ", 6)));
+    }
+
+    @Test
     void aTruncationBelongsToItsUser() throws Exception {
         String xid = commit(ANN + update(1) + "DELETE FROM t WHERE id = 2;" + BOB + "TRUNCATE t");
         assertEquals("1 'ann', 'bob'; 2 'ann'; 3 'bob'", usersOfRows(xid));
@@ -154,7 +282,8 @@ class FollowAuthorsTest extends FollowFixture {
     @Test
     void aResumedTransactionKeepsItsAuthorAndUsers() throws Exception {
         says(0, "", cli.run("table", "alter", "public.t", "--require", "id > 0"));
-        query(ANN + "INSERT INTO t SELECT generate_series(4, 10100);" + BOB + "INSERT INTO t VALUES (0)");
+        query("BEGIN;" + ANN + "INSERT INTO t SELECT generate_series(4, 10100);" + inSavepoint(BOB)
+                + "INSERT INTO t VALUES (0); COMMIT");
         says(2, "refuses", follow("--once"));
         assertEquals(BOTH, author(4));
         says(0, "", cli.run("table", "alter", "public.t", "--require", ""));

@@ -1,10 +1,17 @@
 package io.blockdb.cli.follow;
 
+import io.blockdb.cli.follow.authors.Spool;
 import io.blockdb.cli.output.Cancellation;
 import io.blockdb.cli.postgres.SqlSession;
+import java.io.Closeable;
+import java.io.DataInput;
+import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
@@ -15,6 +22,11 @@ import org.postgresql.replication.PGReplicationStream;
 
 /**
  * The messages of a slot. A thread reads a little ahead, and keeps the connection alive while BlockDB is slow.
+ *
+ * <p>The messages have the order in which the application wrote them. PostgreSQL sorts them by LSN, but the LSN of a context is the
+ * end of its WAL record, and that of a change is the start. So a context may have the LSN of the changes after it. If they are in
+ * different subtransactions, PostgreSQL sends them in any order. The changes of one LSN therefore wait until another LSN comes, and a
+ * context passes them. Changes keep their order, so a position inside a transaction keeps its meaning.
  *
  * <p>Each status that it sends asks for a keepalive. So a sound connection is never silent, and the deadline of its socket
  * finds a lost one.
@@ -41,6 +53,7 @@ final class ChangeStream implements AutoCloseable {
     private final Thread reader = new Thread(this::read, "blockdb-follow-stream");
     private volatile long confirmed;
     private volatile @Nullable Throwable failure;
+    private volatile boolean sawNonTransactional;
 
     /** Set by each poll, and cleared by the reader once in each period. */
     private volatile boolean polled;
@@ -77,7 +90,7 @@ final class ChangeStream implements AutoCloseable {
 
     /** The next message, or null if none comes in this time. */
     @Nullable
-    LogMessage poll(long millis) throws SQLException {
+    LogMessage poll(long millis) throws IOException, SQLException {
         if (!polled) {
             polled = true;
         }
@@ -97,6 +110,8 @@ final class ChangeStream implements AutoCloseable {
         }
         if (failure instanceof SQLException known) {
             throw known;
+        } else if (failure instanceof IOException known) {
+            throw known;
         } else if (failure != null) {
             throw new IllegalStateException(failure);
         }
@@ -108,18 +123,37 @@ final class ChangeStream implements AutoCloseable {
         confirmed = lsn;
     }
 
+    void warnOfIgnoredMessages(FollowProgress progress) {
+        if (sawNonTransactional) {
+            sawNonTransactional = false;
+            progress.warn("a message with the prefix 'blockdb' is not transactional, so neither it nor its user is"
+                    + " recorded. Pass true as the first argument of pg_logical_emit_message");
+        }
+    }
+
     private void read() {
-        try {
+        try (HeldChanges held = new HeldChanges()) {
             boolean inTransaction = false;
             for (long reported = 0; ; sendStatus()) {
                 if (stream.isClosed()) {
                     throw new SQLException("the server has ended the replication", Source.CONNECTION_FAILURE);
                 }
                 ByteBuffer bytes = stream.readPending();
+                if (bytes != null) {
+                    held.reach(stream.getLastReceiveLSN());
+                }
                 LogMessage message = bytes == null ? null : LogMessage.decode(bytes);
-                if (bytes != null && message != null) {
+                if (message instanceof LogMessage.NonTransactional) {
+                    sawNonTransactional = true;
+                } else if (bytes != null && message != null) {
                     inTransaction = !(message instanceof LogMessage.Commit);
-                    enqueue(message, bytes.limit());
+                    if (message instanceof LogMessage.Begin
+                            || message instanceof LogMessage.Context
+                            || message instanceof LogMessage.Commit) {
+                        enqueue(message, bytes.limit());
+                    } else {
+                        held.add(message, bytes.limit());
+                    }
                 } else if (!inTransaction && stream.getLastReceiveLSN().asLong() > reported) {
                     reported = stream.getLastReceiveLSN().asLong();
                     enqueue(new LogMessage.Keepalive(reported), Long.BYTES);
@@ -127,8 +161,57 @@ final class ChangeStream implements AutoCloseable {
                     Thread.sleep(IDLE_PAUSE_MILLIS);
                 }
             }
-        } catch (SQLException | InterruptedException | RuntimeException | Error e) {
+        } catch (IOException | SQLException | InterruptedException | RuntimeException | Error e) {
             failure = e;
+        }
+    }
+
+    /** The changes of one LSN, and the relations and types among them. COPY gives one LSN to a page of rows, which may be long. */
+    private final class HeldChanges implements Closeable {
+
+        private final Deque<Queued> first = new ArrayDeque<>();
+        private @Nullable Spool rest;
+        private long bytes;
+        private LogSequenceNumber lsn = LogSequenceNumber.INVALID_LSN;
+
+        void add(LogMessage message, int length) throws IOException {
+            if (bytes < QUEUE_BYTES) {
+                first.add(new Queued(message, length));
+                bytes += length;
+                return;
+            }
+            if (rest == null) {
+                rest = new Spool(Path.of(System.getProperty("java.io.tmpdir")));
+            }
+            rest.add(out -> {
+                message.writeTo(out);
+                out.writeInt(length);
+            });
+        }
+
+        /** Queues them if the next message has another LSN, as a commit always does. A relation or type has no LSN. */
+        void reach(LogSequenceNumber next) throws IOException, SQLException, InterruptedException {
+            if (next.equals(lsn) || next.equals(LogSequenceNumber.INVALID_LSN)) {
+                return;
+            }
+            for (Queued each = first.poll(); each != null; each = first.poll()) {
+                enqueue(each.message(), each.bytes());
+            }
+            while (rest != null && !rest.isEmpty()) {
+                DataInput in = rest.next();
+                enqueue(LogMessage.readFrom(in), in.readInt());
+            }
+            close();
+            rest = null;
+            bytes = 0;
+            lsn = next;
+        }
+
+        @Override
+        public void close() throws IOException {
+            if (rest != null) {
+                rest.close();
+            }
         }
     }
 

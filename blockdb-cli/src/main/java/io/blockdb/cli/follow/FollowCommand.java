@@ -196,7 +196,10 @@ public final class FollowCommand extends SentenceCommand {
                 UnknownTable.refuse(db, transactions);
                 messages()
                         .error("'" + transactions + "' has no transaction " + xid
-                                + ". It has changed no followed table, or has yet to arrive, or its record was erased");
+                                + ". It has changed no followed table, or has yet to arrive, or its record was erased."
+                                + " Or the id is that of a savepoint or EXCEPTION block, as a row's xmin can be."
+                                + " To list the transactions of a row, run: find " + transactions
+                                + " --fields xid,committed --where 'rows.\"SCHEMA.TABLE\" = \"KEY\"'");
                 return ExitCode.NO;
             } else if (json) {
                 report.writeJson(out());

@@ -145,6 +145,7 @@ final class Follower {
                     progress.showStreaming(
                             source, assembler, writer.position(), comparisons.isBusy() ? Long.MAX_VALUE : backlogEnd);
                 }
+                stream.warnOfIgnoredMessages(progress);
                 if (!assembler.isBetweenTransactions()) {
                     continue;
                 }

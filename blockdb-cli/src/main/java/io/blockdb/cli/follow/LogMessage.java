@@ -55,6 +55,9 @@ sealed interface LogMessage {
     /** What the application says about its transaction. */
     record Context(String text) implements LogMessage {}
 
+    /** A message for BlockDB that the application has sent as not transactional. The log does not say which transaction it means. */
+    record NonTransactional() implements LogMessage {}
+
     /** About what it takes in the heap. */
     default long weight() {
         long weight = this instanceof Context context ? context.text().length() : 0;
@@ -247,11 +250,13 @@ sealed interface LogMessage {
         return new Truncate(Stream.generate(() -> id(in)).limit(count).toList());
     }
 
-    private static @Nullable Context context(ByteBuffer in) {
+    private static @Nullable LogMessage context(ByteBuffer in) {
         boolean transactional = (in.get() & 1) != 0;
         in.getLong(); // its LSN
-        if (!transactional || !string(in).equals("blockdb")) {
+        if (!string(in).equals("blockdb")) {
             return null;
+        } else if (!transactional) {
+            return new NonTransactional();
         }
         int length = Math.min(in.getInt(), CONTEXT_BYTES_MAX);
         return new Context(new String(in.array(), in.arrayOffset() + in.position(), length, UTF_8));

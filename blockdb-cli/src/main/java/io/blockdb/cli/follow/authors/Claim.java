@@ -4,14 +4,15 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Whom one message of the application names.
  *
- * @param user empty if it names nobody. It need not be valid in an author
+ * @param user null if it has no such field, and empty if the field is null or empty. It need not be valid in an author
  * @param reference empty if it has none
  */
-public record Claim(String user, String reference) {
+public record Claim(@Nullable String user, String reference) {
 
     /** Stands for a user whose name cannot be read. Nobody else may get that user's changes. No author can have this name. */
     private static final String UNREADABLE = "#unreadable";
@@ -22,7 +23,7 @@ public record Claim(String user, String reference) {
 
     /** Of an object that is malformed or was cut, the fields before the damage count. */
     public static Claim of(String message) {
-        String user = "";
+        String user = null;
         String reference = "";
         if (message.stripLeading().startsWith("{")) {
             try (JsonParser parser = JSON.createParser(message)) {
@@ -41,7 +42,7 @@ public record Claim(String user, String reference) {
                     }
                 }
             } catch (IOException malformed) {
-                return new Claim(user.isEmpty() ? UNREADABLE : user, reference);
+                return new Claim(user == null || user.isEmpty() ? UNREADABLE : user, reference);
             }
         }
         return new Claim(user, reference);

@@ -46,8 +46,9 @@ public final class PartClaims {
 
     /** Lets a claim apply to the next changes. */
     public void name(Claim claim) {
-        if (!claim.user().isEmpty()) {
-            user = claim.user();
+        String named = claim.user();
+        if (named != null) {
+            user = named;
             awaitingName.forEach(row -> rowsOf(user).add(row));
             awaitingName.clear();
         }

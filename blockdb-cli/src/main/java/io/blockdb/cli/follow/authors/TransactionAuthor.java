@@ -26,6 +26,7 @@ public final class TransactionAuthor {
     private final List<String> references = new ArrayList<>();
     private String first = "";
     private boolean several;
+    private boolean named;
     private boolean changed;
     private boolean changedBeforeFirstName;
     private boolean changedAfterLastName;
@@ -35,11 +36,13 @@ public final class TransactionAuthor {
         this.marks = marks;
     }
 
-    /** Takes the next message. */
+    /** Takes the next message. An empty user shows where the application puts its names, but is not another user. */
     public void add(Claim claim) {
-        if (!claim.user().isEmpty()) {
-            first = first.isEmpty() ? claim.user() : first;
-            several |= !first.equals(claim.user());
+        String user = claim.user();
+        if (user != null) {
+            first = first.isEmpty() ? user : first;
+            several |= !user.isEmpty() && !first.equals(user);
+            named = true;
             changedAfterLastName = false;
         }
         String reference = claim.reference();
@@ -55,7 +58,7 @@ public final class TransactionAuthor {
     /** Takes note of a change between the messages. */
     public void addChange() {
         changed = true;
-        changedBeforeFirstName |= first.isEmpty();
+        changedBeforeFirstName |= !named;
         changedAfterLastName = true;
     }
 

@@ -100,7 +100,8 @@ final class CheckReport {
             remarks.add("Not followed: " + unfollowed.someOthers());
         }
         if (hasChangedEvent()) {
-            remarks.add("No repair changes an event. It records the row as a further event under that key");
+            remarks.add("No repair changes an event. It records the row as a further event under that key,"
+                    + " even if only a migration or an update has changed it");
         }
         if (count(Outcome.HASHED) > 0) {
             remarks.add(

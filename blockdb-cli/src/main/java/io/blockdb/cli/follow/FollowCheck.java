@@ -178,7 +178,7 @@ record FollowCheck(Source source, RemoteDatabase server, HashSecret secret, Foll
             TableName name, SourceTable table, SourceSnapshot snapshot, LedgerOverlay overlay, CheckReport report)
             throws IOException, SQLException {
         TableState state = overlay.state().table(name);
-        TableComparison comparison = new TableComparison(overlay, name, state.events());
+        TableComparison comparison = new TableComparison(overlay, name, state.events(), false);
         ChunkReader reader = new ChunkReader(source, secret, snapshot.name());
         KeySet present = new KeySet();
         Interval patience = new Interval(PATIENCE);

@@ -17,7 +17,12 @@ final class Notes {
         UPDATED_EVENT("an event was updated, and the ledger keeps its first value"),
         REUSED_EVENT_KEY(
                 "the ledger has an earlier event under this key, so this one is under KEY%%2, KEY%%3 or the next"
-                        + " free number");
+                        + " free number"),
+        POSSIBLY_OLD_EVENT("the row is recorded as a further event, but may be an old one that a migration or an update"
+                + " has changed. The repair's record lists all such keys"),
+        POSSIBLY_NEW_EVENT(
+                "the row is not recorded, because it equals an event apart from added, dropped or moved columns."
+                        + " If it is a new event, delete it and insert it again. The repair's record lists all such keys");
 
         final String meaning;
 

@@ -125,7 +125,7 @@ final class TableRepair {
         freshness = Objects.requireNonNull(watcher.freshness(name));
         assert freshness.isPastCut();
         doubt = Objects.requireNonNull(state().doubt());
-        comparison = new TableComparison(writer, name, state().events());
+        comparison = new TableComparison(writer, name, state().events(), isCopy() || doubt.cause() == Doubt.Cause.GAP);
         SourceTable table = watcher.found(name);
         rewritten = doubt.cause() == Doubt.Cause.MIGRATION && table != null && !table.partitioned();
         reader = new ChunkReader(source, secret, null);
@@ -315,10 +315,14 @@ final class TableRepair {
         } else if (outcome == TableComparison.Outcome.CHANGED && comparison.events() && !mayLackInserts()) {
             makeRoom(key.weight());
             notes.add(Notes.Kind.UPDATED_EVENT, key.inSource());
+        } else if (outcome == TableComparison.Outcome.OLDER_EVENT && mayLackInserts()) {
+            makeRoom(key.weight());
+            notes.add(Notes.Kind.POSSIBLY_NEW_EVENT, key.inSource());
         } else if (outcome.differs()) {
             add(key, value, stored);
             if (comparison.events() && !key.equals(key.inSource())) {
                 notes.add(Notes.Kind.REUSED_EVENT_KEY, key.inSource());
+                notes.add(Notes.Kind.POSSIBLY_OLD_EVENT, key);
             }
         }
     }

@@ -1,6 +1,7 @@
 package io.blockdb.cli;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
@@ -93,11 +94,57 @@ class FollowEventsTest extends FollowFixture {
     }
 
     @Test
+    void renamedColumnsAreCompared() throws Exception {
+        query("ALTER TABLE t RENAME v TO body");
+        says(0, "Recorded", follow("--once"));
+        loseTheSlot();
+        query("INSERT INTO t VALUES (1, 'new'), (2, 'b'), (3, NULL)");
+        says(0, "repaired 2 rows", follow("--once --repair"));
+        assertEquals("{1=a, 1%%2={\"id\":1,\"body\":\"new\"}, 2=b, 3=c, 3%%2={\"id\":3,\"body\":null}}", events());
+        query("UPDATE t SET body = 'other' WHERE id = 2");
+        says(1, "differs from PostgreSQL in 1 row", follow("--check"));
+    }
+
+    @Test
+    void aRowWithOtherColumnsIsRecordedOrReported() throws Exception {
+        loseTheSlot();
+        query("ALTER TABLE t ADD w text; INSERT INTO t VALUES (1, 'a', 'new'), (2, 'b', NULL)");
+        says(0, "repaired 1 row", follow("--once --repair"));
+        says(0, "repaired 0 rows", follow("--once --repair"));
+        assertFalse(recorded("repair").contains("possibly_new_event"));
+        query("ALTER TABLE t DROP v, DROP w");
+        says(0, "the row is not recorded", follow("--once --repair"));
+        has("\"possibly_new_event\":{\"public.t\":[\"2\",\"1\"]}", recorded("repair"));
+    }
+
+    @Test
+    void aTimeThatOnlyGainsItsOffsetIsTheSameEvent() throws Exception {
+        query("ALTER TABLE t ADD at timestamp; INSERT INTO t VALUES (4, 'd', now()), (5, 'e', now())");
+        says(0, "Recorded", follow("--once"));
+        query("""
+                ALTER TABLE t ALTER at TYPE timestamptz USING at AT TIME ZONE 'UTC';
+                UPDATE t SET at = at + '1 hour' WHERE id = 5""");
+        says(0, "Recorded", follow("--once --repair"));
+        assertEquals(
+                "[1, 2, 3, 4, 5, 5%%2]", records(client, "public.t").keySet().toString());
+    }
+
+    @Test
+    void eachOutboxGetsItsOwnWarning() throws Exception {
+        query("CREATE TABLE k (id int PRIMARY KEY); INSERT INTO k VALUES (1)");
+        says(0, "Recorded", follow("--once --events k"));
+        query("DELETE FROM k; INSERT INTO k VALUES (1); INSERT INTO t VALUES (1, 'x'), (2, 'y')");
+        String warnings = follow("--once").err();
+        assertEquals(2, warnings.lines().filter(line -> line.contains("KEY%%2")).count(), warnings);
+    }
+
+    @Test
     void aMigrationMakesNoEventsUntilARepairAsksForThem() throws Exception {
         query("INSERT INTO t VALUES (4, 'd'); ALTER TABLE t ALTER v TYPE text USING upper(v)");
         says(0, "an event was updated", follow("--once"));
         says(1, "changed: table 'public.t', key '4'", follow("--check"));
-        says(0, "repaired 1 row", follow("--once --repair"));
+        says(0, "may be an old one that a migration or an update", follow("--once --repair"));
+        has("\"possibly_old_event\":{\"public.t\":[\"4%%2\"]}", recorded("repair"));
         assertEquals("{1=a, 2=b, 3=c, 4=d, 4%%2=D}", events());
     }
 }

@@ -163,6 +163,40 @@ class FollowRestoreTest extends FollowFixture {
     }
 
     @Test
+    void aRecordedColumnThatTakesAnExcludedNameIsReported() throws Exception {
+        once("-t users " + EXCLUSION);
+        alter("RENAME nick TO x; RENAME illness TO nick; RENAME x TO illness");
+        restore("--no-owner");
+        says(0, WAITS, follow("--once --repair"));
+
+        says(0, "[illness] of public.users are left out", follow("--once " + EXCLUSION + ",nick"));
+        once("--columns users.id,illness");
+        assertUser("'illness':'a'");
+
+        alter("DROP nick; RENAME illness TO nick");
+        says(0, "[nick] of public.users are left out", follow("--once"));
+        once("--columns users.id,nick");
+        assertUser("'nick':'a'");
+    }
+
+    @Test
+    void aCopyInTheSameServerIsToldHowToGetTheSlot() throws Exception {
+        once("-t users");
+        awaitIdleSlots();
+        query("CREATE DATABASE copy TEMPLATE postgres");
+        String copy = postgres.url().replaceFirst("(?<=\\d)/postgres", "/copy");
+        String[] repair = {"follow", copy, "--name", "postgres", "--once", "--repair"};
+        String drop = "SELECT pg_drop_replication_slot('" + SLOT + "');";
+
+        CliHarness.Result refused = cli.run(repair);
+        says(2, "belongs to the database 'postgres'", refused);
+        says(2, drop, refused);
+        query(drop);
+
+        says(0, "recorded a gap", cli.run(repair));
+    }
+
+    @Test
     void aChoiceThatIsStillRightIsConfirmedByAddingTheTableAgain() throws Exception {
         once("-t users " + EXCLUSION);
         alter("RENAME nick TO alias");

@@ -1,6 +1,7 @@
 package io.blockdb.cli.follow;
 
 import io.blockdb.base.TableName;
+import io.blockdb.cli.follow.columns.ColumnChoice;
 import io.blockdb.cli.options.CliSession;
 import io.blockdb.cli.output.ErrorReport;
 import io.blockdb.cli.output.ProgressBar;
@@ -12,6 +13,7 @@ import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -176,8 +178,34 @@ final class FollowProgress implements AutoCloseable {
         warn("trying again after a failure: " + message);
     }
 
+    /** Warns of each kind of note with the first key of each table. */
     void warnOf(Notes notes) {
-        notes.keys().forEach((kind, keys) -> warn(kind.name(), keys.iterator().next() + ": " + kind.meaning));
+        notes.keys().forEach((kind, keys) -> {
+            Set<TableName> tables = new HashSet<>();
+            for (RowKey key : keys) {
+                if (tables.add(key.table())) {
+                    warn(kind + " " + key.table(), key + ": " + kind.meaning);
+                }
+            }
+        });
+    }
+
+    /**
+     * Warns of recorded columns that a table's next choice leaves out.
+     *
+     * @param named the columns of the command's {@code --exclude}
+     */
+    void warnOfLostColumns(TableState former, SourceTable table, ColumnChoice next, Set<String> named) {
+        List<String> lost = former.columnsLostIn(table, next).stream()
+                // An old option may mean the column that had the name before.
+                .filter(name -> !named.contains(name)
+                        || former.choice().excluded().names().contains(name))
+                .toList();
+        if (!lost.isEmpty()) {
+            warnOnce("the columns " + lost + " of " + table.name() + " are left out from now on, but may have been"
+                    + " recorded so far, perhaps under other names. To record them, start the follower with all"
+                    + " wanted columns in --columns, and without these in --exclude");
+        }
     }
 
     void warn(String message) {

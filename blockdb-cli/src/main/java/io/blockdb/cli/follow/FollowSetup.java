@@ -133,7 +133,7 @@ record FollowSetup(Source source, LedgerWriter writer, TableAdmission admission,
                     && same != null
                     && (same.membership() != 0) == (table.status() == TableState.Status.FOLLOWED)
                     && same.stamp().resembles(table.stamp());
-            rebound.put(name, table.restoredAs(renamed ? same : found));
+            rebound.put(name, restore(table, renamed ? same : found));
         }
         state.select(table -> table.status() == TableState.Status.DROPPED)
                 .forEach(name -> rebound.put(name, state.table(name).restoredAs(null)));
@@ -156,10 +156,20 @@ record FollowSetup(Source source, LedgerWriter writer, TableAdmission admission,
             SourceTable found = tables.get(table.oid());
             if (found != null
                     && (rewound || found.stamp().lastNumber() < table.stamp().lastNumber())) {
-                rebound.put(name, table.restoredAs(found));
+                rebound.put(name, restore(table, found));
             }
         }
         return state.with(rebound);
+    }
+
+    private TableState restore(TableState table, @Nullable SourceTable found) {
+        TableState restored = table.restoredAs(found);
+        if (found != null && restored.status() == TableState.Status.FOLLOWED) {
+            // Even under the same id, the columns may have other numbers.
+            TableState unbound = table.restoredAs(null);
+            progress.warnOfLostColumns(unbound, found, restored.choice(), Set.of());
+        }
+        return restored;
     }
 
     /** Corrects the publication of the tables that are followed already, and puts all of them in doubt. */

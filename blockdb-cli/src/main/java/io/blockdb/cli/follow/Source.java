@@ -243,15 +243,22 @@ final class Source implements AutoCloseable {
                 SELECT coalesce(confirmed_flush_lsn, '0/0'), active::text,
                        (wal_status = 'lost' OR to_jsonb(s) ->> 'invalidation_reason' IS NOT NULL)::text,
                        coalesce(pg_current_wal_lsn() - restart_lsn, 0)::int8, safe_wal_size,
-                       (database = current_database() AND plugin = 'pgoutput')::text
+                       (plugin = 'pgoutput')::text, nullif(database, current_database())
                 FROM pg_replication_slots s WHERE slot_name = ?""", slot);
         if (rows.isEmpty()) {
             return null;
         }
         List<String> row = rows.get(0);
         if (!Boolean.parseBoolean(row.get(5))) {
+            throw FollowException.refusal("the slot " + slot + " belongs to another program", "Choose another --name");
+        } else if (!row.get(6).isEmpty()) {
             throw FollowException.refusal(
-                    "the slot " + slot + " belongs to another database or program", "Choose another --name");
+                    "the slot " + slot + " belongs to the database '" + row.get(6) + "'",
+                    "To follow both databases, give this one another --name, and another BlockDB database if their"
+                            + " tables have the same names. Only if this database replaces that one: let the follower"
+                            + " catch up there with --once, drop the slot, and run follow here with --repair."
+                            + " This statement drops the slot",
+                    "SELECT pg_drop_replication_slot('" + slot + "');");
         }
         return new Slot(
                 lsn(row.get(0)),

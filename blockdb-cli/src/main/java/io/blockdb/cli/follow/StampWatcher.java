@@ -181,6 +181,7 @@ final class StampWatcher {
                     known.sourceName() + " is now called " + found.name() + ". Its records stay in '" + name + "'");
         }
         warnOfNewSecrets(known, found);
+        progress.warnOfLostColumns(known, found, known.choiceFor(found), Set.of());
         if (known.stamp().isContinuedBy(found.stamp())) {
             record(name, known.seenAs(found), details);
         } else {

@@ -102,6 +102,10 @@ final class TableAdmission {
                 if (!choice.hidesSameAs(old.choice())) {
                     progress.note("the new choice of columns changes the current records of '" + known
                             + "'. Earlier values stay until you erase them");
+                    if (table != null) {
+                        progress.warnOfLostColumns(
+                                old, table, old.with(choice).choiceFor(table), selection.excludedOf(table.name()));
+                    }
                     long since = StampWatcher.since(writer.position());
                     boolean followed = old.status() == TableState.Status.FOLLOWED;
                     changed.put(known, (followed ? old.doubted(Doubt.Cause.COLUMNS, since) : old).with(choice));
@@ -461,6 +465,9 @@ final class TableAdmission {
                             first.oids(),
                             published.getOrDefault(table.oid(), table).membership()));
             advise(table, candidate.choice());
+            findFormer(state, table)
+                    .ifPresent(former -> progress.warnOfLostColumns(
+                            former, table, candidate.choice(), selection.excludedOf(table.name())));
         });
         recommendFullIdentity(candidates.values());
         return state.with(admitted);

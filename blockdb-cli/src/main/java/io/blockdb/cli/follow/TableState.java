@@ -2,6 +2,7 @@ package io.blockdb.cli.follow;
 
 import io.blockdb.cli.follow.columns.ColumnBinding;
 import io.blockdb.cli.follow.columns.ColumnChoice;
+import io.blockdb.cli.follow.columns.SourceColumn;
 import io.blockdb.client.wire.JsonTree;
 import io.blockdb.client.wire.ResponseFields;
 import java.io.IOException;
@@ -187,6 +188,23 @@ record TableState(
         return table.oid() == oid()
                 ? choice.learn(table.stamp().numberedColumns())
                 : binding(table).choice();
+    }
+
+    /** The present names of the recorded columns that a choice for the same table or a successor leaves out. */
+    List<String> columnsLostIn(SourceTable table, ColumnChoice next) {
+        if (!wasPublished()) {
+            return List.of();
+        } else if (table.oid() != oid()) {
+            return binding(table).possiblyLostBy(next);
+        }
+        List<Integer> recorded = stamp.numberedColumns().stream()
+                .filter(column -> !choice.hides(column))
+                .map(SourceColumn::number)
+                .toList();
+        return table.stamp().numberedColumns().stream()
+                .filter(column -> next.hides(column) && recorded.contains(column.number()))
+                .map(SourceColumn::name)
+                .toList();
     }
 
     /** Why a table may not take over its choice until a person acts; null if it may. */

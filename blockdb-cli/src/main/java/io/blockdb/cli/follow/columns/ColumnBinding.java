@@ -91,6 +91,20 @@ public final class ColumnBinding {
         return null;
     }
 
+    /** The columns that a choice for the new table leaves out, although the former table may have recorded them. */
+    public List<String> possiblyLostBy(ColumnChoice next) {
+        List<String> recorded = names(before, column -> !former.hides(column));
+        if (names(after, column -> !next.hides(column)).containsAll(recorded)) {
+            return List.of();
+        }
+        return names(after, column -> next.hides(column) && (recorded.contains(column.name()) || !keepsPlace(column)));
+    }
+
+    private boolean keepsPlace(SourceColumn column) {
+        int place = after.indexOf(column);
+        return place < before.size() && before.get(place).name().equals(column.name());
+    }
+
     private boolean isNew(SourceColumn column) {
         return before.stream().noneMatch(old -> old.name().equals(column.name()));
     }

@@ -39,6 +39,15 @@ public record Selection(
         return tables;
     }
 
+    /** The columns that {@code --exclude} names for a table of PostgreSQL, whose name need not be valid in BlockDB. */
+    public Set<String> excludedOf(String table) {
+        return excluded.entrySet().stream()
+                .filter(entry -> entry.getKey().toString().equals(table))
+                .map(Map.Entry::getValue)
+                .findFirst()
+                .orElse(Set.of());
+    }
+
     /**
      * Adds the options for one table to its stored choice.
      *

@@ -24,7 +24,7 @@
  *   <li><b>A doubt ends only when no record is stale or incomplete.</b> A restart or a new cause makes all of them stale again.
  *   <li><b>An erased value does not come back.</b> Each write depends on the record that it replaces. A comparison that could meet
  *       an erased row under a new key halts, and only for its table.
- *   <li><b>No inserted event is dropped.</b> If its key has a record, it gets the next free one of {@code RowKey.forUse}.
+ *   <li><b>No inserted event is dropped.</b> If its key has a record, it gets the next free derived {@code RowKey}.
  *   <li><b>No claim is dropped or moved.</b> All messages of a transaction decide its author, and its records keep them.
  *   <li><b>No lock depends on this process.</b> {@code ChunkReader} takes and frees it within one request.
  * </ol>

@@ -11,7 +11,7 @@ import { Paging } from "./paging.js";
 import { rangeOf } from "./reads.js";
 import { Prover } from "./receipts.js";
 import { Timeline } from "./timeline.js";
-import { isAuthor, parseAuthor } from "./verifier/author.js";
+import { authorFilter, parseAuthor } from "./verifier/author.js";
 
 /**
  * @import { Entry } from "./entry.js"
@@ -33,7 +33,7 @@ const leftOutError = () =>
   );
 
 /**
- * Whether a search misses an author of several users or references, which may include the wanted ones.
+ * Whether an author that a search does not find has several users or references, which may include the wanted ones.
  *
  * @param {string} author as the ledger has it
  * @param {string} wanted
@@ -41,11 +41,14 @@ const leftOutError = () =>
 function isLeftOut(author, wanted) {
   const [{ principal, onBehalfOf, reference = "" }, asked] = [parseAuthor(author), parseAuthor(wanted)];
   const several = onBehalfOf === "several users";
-  if (isAuthor(author, wanted) || !(several || reference.includes("| also "))) {
+  if (!(several || reference.includes("| also "))) {
     return false;
   }
   if (!asked.onBehalfOf) {
-    return several && !/\/|^[0-9a-f]{16}$/.test(wanted);
+    return several && !/^[0-9a-f]{16}$/.test(wanted);
+  }
+  if (several && asked.reference?.includes("#")) {
+    return true; // It may be one login name, such as /eve#EXT#@corp.example.
   }
   return (
     (several || asked.onBehalfOf === onBehalfOf) &&
@@ -147,6 +150,7 @@ class VerifiedDiff {
     const [from, to] = [this.#from, this.#to].map(({ state, time }) => state.at && `${state.at}@${Math.max(0, time)}`);
     const asked = { ...this.#options, onGaps: undefined, verdict: undefined, ...filters, from, to, keysOnly: true };
     const paging = new Paging();
+    const isWanted = await authorFilter(asked.author ?? "");
     const refuseLeftOut = () => {
       if (paging.notes.warnings.some((warning) => warning.startsWith(LEFT_OUT))) {
         throw leftOutError();
@@ -157,8 +161,7 @@ class VerifiedDiff {
       // No receipt has a name, so the list would be empty.
       const wanted = asked.author ?? "";
       const named = hint.events.find(
-        ({ author, authorName }) =>
-          authorName && `${wanted}/`.startsWith(`${authorName}/`) && !isAuthor(author, wanted),
+        ({ author, authorName }) => authorName && `${wanted}/`.startsWith(`${authorName}/`) && !isWanted(author),
       );
       if (named) {
         throw new TypeError(
@@ -299,11 +302,13 @@ class VerifiedDiff {
       (!kinds?.length || kinds.includes(event.kind)) && (!this.#field || record.changesField(event, this.#field));
     /** @type {(entry: Entry) => boolean | undefined} A withheld value must not hide a record. */
     const matches = ({ value, state }) => (value ? this.#matcher?.matches(new Row(value)) : state === "withheld");
-    const hasLeftOut = author && record.events.some((event) => isLeftOut(event.author, author) && isKept(event));
+    const isWanted = author === undefined ? () => true : await authorFilter(author);
+    const others = record.events.filter((event) => !isWanted(event.author));
+    const hasLeftOut = author && others.some((event) => isLeftOut(event.author, author) && isKept(event));
     if (hasLeftOut && (!this.#matcher || record.values.some(matches))) {
       throw leftOutError();
     }
-    if (!record.events.some((event) => (author === undefined || isAuthor(event.author, author)) && isKept(event))) {
+    if (!record.events.some((event) => isWanted(event.author) && isKept(event))) {
       return undefined;
     }
     for (const { value } of this.#matcher ? record.values.filter(({ state }) => state !== "withheld") : []) {

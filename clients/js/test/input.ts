@@ -112,6 +112,23 @@ describe("input", { timeout: 120_000 }, () => {
     }
   });
 
+  test("a search finds a substitute by the real name", async () => {
+    const { url, keys } = await single;
+    const db = new BlockDb(url, { keys });
+    const substitutes = [
+      ["eve#EXT#@corp", "eve%23EXT%23@corp"],
+      [" a/%2F%\n", "%20a%2F%252F%%0A"],
+      ["é".repeat(65), `${"é".repeat(42)}%FFc8a2666a1a2bceeac205744f944a3f5bdad0fb46`],
+    ];
+    for (const [i, [login, onBehalfOf]] of substitutes.entries()) {
+      await db.put(`substitute/${i}`, "v", { table, onBehalfOf });
+      for (const author of [login, `/${login}`]) {
+        const changes = await all(db.diff({ table, prefix: "substitute/", author, verify: true }));
+        assert.equal(changes.map((change) => Buffer.from(change.key).toString()).join(), `substitute/${i}`);
+      }
+    }
+  });
+
   test("a search for a reference ignores the mark of a follower", async () => {
     const { url, keys } = await single;
     const db = new BlockDb(url, { keys });

@@ -128,6 +128,21 @@ def test_a_search_ignores_the_mark_of_a_follower(mark: str) -> None:
     assert not Author.parse("/ann#T-17").matches(f"/ann#T-17{mark}")
 
 
+@pytest.mark.parametrize(
+    ("login", "recorded"),
+    [
+        ("eve#EXT#@corp", "eve%23EXT%23@corp"),
+        (" a/%2F%\n", "%20a%2F%252F%%0A"),
+        ("several users", "several%20users"),
+        ("é" * 65, "é" * 42 + "%FFc8a2666a1a2bceeac205744f944a3f5bdad0fb46"),
+    ],
+)
+def test_a_search_finds_a_substitute_by_the_real_name(login: str, recorded: str) -> None:
+    author = Author(ID, recorded)
+    assert all(map(author.matches, [login, f"/{login}", f"{ID}/{login}", recorded]))
+    assert not any(map(author.matches, [f"{login}x", f"{ID[::-1]}/{login}"]))
+
+
 def test_a_search_finds_the_principal_or_the_end_user() -> None:
     author = Author.parse(f"{ID}/ann#T-17")
     assert all(map(author.matches, [ID, "ann", "/ann", "/ann#T-17", f"{ID}/ann", f"{ID}/ann#T-17"]))

@@ -1,11 +1,27 @@
 """The end user in the author of an entry (docs/LEDGER.md, section End users)."""
 
+import hashlib
 import re
 from dataclasses import dataclass
+from urllib.parse import quote
 
 _ID = re.compile("[0-9a-f]{16}")
 _WITH_END_USER = re.compile(f"({_ID.pattern}|)/([^/#]+)(?:#(.+))?", re.DOTALL)
 _FOLLOW_MARK = re.compile(r" \| may include (?:a migration|earlier changes)\Z")
+_SPACE = r"[ \u1680\u2000-\u2006\u2008-\u200a\u2028\u2029\u205f\u3000]"
+_ESCAPED = re.compile(
+    rf"[/#\x00-\x1f\x7f-\x9f\ufffd]|\A{_SPACE}|{_SPACE}\Z|%(?=[0-9A-F][0-9A-F])|(?<=\Aseveral) (?=users\Z)"
+)
+_END_USER_BYTES_MAX = 128
+
+
+def _end_user_of(login: str) -> str:
+    """The end user that stands for a login name."""
+    escaped = _ESCAPED.sub(lambda found: quote(found[0], safe=""), login)
+    whole = re.sub(r"[\ud800-\udfff]", lambda lone: f"%FE{ord(lone[0]):X}", escaped).encode()
+    if len(whole) <= _END_USER_BYTES_MAX:
+        return whole.decode()
+    return f"{whole[:85].decode(errors='ignore')}%FF{hashlib.sha256(whole).hexdigest()[:40]}"
 
 
 @dataclass(frozen=True)
@@ -26,8 +42,11 @@ class Author:
     def matches(self, wanted: str) -> bool:
         """Whether `Client.diff` finds it with this `author`. An id never finds an end user.
 
-        A reference is also found with a mark of the command `follow` at its end.
+        A reference is also found with a mark of the command `follow` at its end, and a substitute by the real name.
         """
+        names = (wanted.removeprefix(start) for start in ("", "/", f"{self.principal}/"))
+        if "%" in (self.on_behalf_of or "") and self.on_behalf_of in map(_end_user_of, names):
+            return True
         asked = Author.parse(wanted)
         if self.on_behalf_of is None or asked.on_behalf_of is None:
             is_user = self.on_behalf_of is not None and not _ID.fullmatch(wanted)
@@ -43,7 +62,9 @@ def is_left_out(author: Author, wanted: str) -> bool:
     if author.matches(wanted) or not (several or "| also " in reference):
         return False
     if asked.on_behalf_of is None:
-        return several and "/" not in wanted and not _ID.fullmatch(wanted)
+        return several and not _ID.fullmatch(wanted)
+    if several and "#" in (asked.reference or ""):
+        return True  # It may be one login name, such as /eve#EXT#@corp.example.
     may_have_reference = "| also others" in reference or f"| also {asked.reference} | " in f"| also {reference} | "
     return (
         (several or asked.on_behalf_of == author.on_behalf_of)

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,7 +23,6 @@ public record Author(String principal, String endUser, String reference) {
     /** The author of a write that records none. */
     public static final Author NONE = new Author("", "", "");
 
-    private static final int END_USER_LENGTH_MAX = 128;
     private static final int REFERENCE_LENGTH_MAX = 100;
     private static final String LONE_REFERENCE = "a reference needs an end user: say on whose behalf the write is made";
     private static final Pattern PRINCIPAL = Pattern.compile("|[0-9a-f]{16}");
@@ -68,8 +68,19 @@ public record Author(String principal, String endUser, String reference) {
     public static Author onBehalfOf(String endUser, @Nullable String reference) {
         return new Author(
                 "",
-                checked("the end user", endUser, END_USER_LENGTH_MAX),
+                checked("the end user", endUser, SubstituteName.BYTES_MAX),
                 reference == null ? "" : checked("the reference", reference, REFERENCE_LENGTH_MAX));
+    }
+
+    /**
+     * The end user for any login name. Most names stay as they are. Others get a substitute, such as
+     * {@code eve%23EXT%23@corp.example} for {@code eve#EXT#@corp.example}. No two names get the same end user, and
+     * {@link #matches} finds a substitute by the real name. Apply this only once to a name.
+     *
+     * @return what {@link #onBehalfOf} accepts, unless the name is empty
+     */
+    public static String endUserOf(String login) {
+        return SubstituteName.of(login);
     }
 
     /** As {@link #onBehalfOf}, for the optional fields of a request. Without both it is {@link #NONE}. */
@@ -113,11 +124,15 @@ public record Author(String principal, String endUser, String reference) {
      * Whether a search for an author finds this one. An id finds all that its principal has written, and never an end
      * user. {@code USER} and {@code /USER} find an end user through any principal, and {@code ID/USER} through one.
      * {@code #REFERENCE} narrows the last two. It also finds the reference with a mark of the command {@code follow}
-     * at its end, such as {@code T-17 | may include a migration}.
+     * at its end, such as {@code T-17 | may include a migration}. Without a reference, {@code USER} may also be the real name
+     * of a {@linkplain #endUserOf substitute}.
      */
     public boolean matches(String wanted) {
         if (!hasEndUser()) {
             return wanted.equals(principal);
+        }
+        if (isSubstituteFor(wanted)) {
+            return true;
         }
         Author asked = parse(wanted);
         if (!asked.hasEndUser()) {
@@ -128,6 +143,13 @@ public record Author(String principal, String endUser, String reference) {
                 && (asked.reference.isEmpty()
                         || asked.reference.equals(reference)
                         || asked.reference.equals(MARK.matcher(reference).replaceFirst("")));
+    }
+
+    private boolean isSubstituteFor(String wanted) {
+        return endUser.contains("%")
+                && Stream.of("", "/", principal + "/")
+                        .anyMatch(start -> wanted.startsWith(start)
+                                && endUser.equals(endUserOf(wanted.substring(start.length()))));
     }
 
     /**

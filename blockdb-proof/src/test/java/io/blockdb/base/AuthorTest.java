@@ -7,8 +7,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.proof.EntryLeaf;
 import io.blockdb.testing.Seed;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -113,5 +116,50 @@ class AuthorTest {
         assertEquals(
                 "\"ann\"\", through root\", through " + SHOP + ", reference \"1, by root\"",
                 Author.parse(SHOP + "/ann\", through root#1, by root").describe(null));
+    }
+
+    @Test
+    void substitutesNeverChange() {
+        for (String usual : List.of("ann", "CORP\\Zoë O'Brien", "100%", "auth0|7", "😀", "u".repeat(128))) {
+            assertEquals(usual, Author.endUserOf(usual));
+        }
+        assertEquals("eve%23EXT%23@corp", Author.endUserOf("eve#EXT#@corp"));
+        assertEquals("%20a%2F%252F%%0A", Author.endUserOf(" a/%2F%\n"));
+        assertEquals("several%20users", Author.endUserOf("several users"));
+        assertEquals("%FED800", Author.endUserOf("\ud800"));
+        assertEquals("é".repeat(42) + "%FFc8a2666a1a2bceeac205744f944a3f5bdad0fb46", Author.endUserOf("é".repeat(65)));
+    }
+
+    @Test
+    void eachLoginHasItsOwnEndUserAndFindsIt() {
+        Random random = Seed.random();
+        List<String> pieces = List.of(
+                "/",
+                "#",
+                " ",
+                "\u0085",
+                "\u2028",
+                "\ufffd",
+                "%",
+                "2",
+                "3",
+                "F",
+                "?",
+                "\ud800",
+                "\udc00",
+                "é".repeat(42));
+        Map<String, String> logins = new HashMap<>();
+        for (int round = 0; round < 500; round++) {
+            String login = random.ints(1 + random.nextInt(5), 0, pieces.size())
+                    .mapToObj(pieces::get)
+                    .collect(Collectors.joining());
+            for (String name : List.of(login, Author.endUserOf(login))) {
+                Author author = Author.parse(SHOP + Author.onBehalfOf(Author.endUserOf(name), "T-17"));
+                assertEquals(name, logins.computeIfAbsent(author.endUser(), unused -> name));
+                assertTrue(
+                        author.matches(name) && author.matches("/" + name) && author.matches(SHOP + "/" + name), name);
+                assertFalse(author.matches(name + "x") || author.matches(OTHER + "/" + name), name);
+            }
+        }
     }
 }

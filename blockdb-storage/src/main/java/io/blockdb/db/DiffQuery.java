@@ -90,8 +90,8 @@ public record DiffQuery(
     public DiffQuery by(String author) {
         int length = author.getBytes(UTF_8).length;
         if (length > EntryLeaf.AUTHOR_LENGTH_MAX) {
-            throw new IllegalArgumentException(
-                    "an author has at most " + EntryLeaf.AUTHOR_LENGTH_MAX + " bytes, not " + length);
+            throw new IllegalArgumentException("an author has at most " + EntryLeaf.AUTHOR_LENGTH_MAX + " bytes, not "
+                    + length + ": for a login with this name, ask for '" + Author.endUserOf(author) + "'");
         }
         return by(List.of(author));
     }

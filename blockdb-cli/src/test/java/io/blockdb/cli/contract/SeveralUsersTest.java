@@ -96,6 +96,8 @@ class SeveralUsersTest {
             check("0 []", a.by(nobody));
         }
         check("0 [users]", a.by("/ann#T-2"));
+        check("0 [users]", a.by("/eve#EXT#@corp"));
+        check("0 [users]", a.by("user/eve"));
         check("7 []", a.by(APP));
         check("1 []", a.by("several users"));
         check("0 [users]", a.by("ann").where("n = 9"));

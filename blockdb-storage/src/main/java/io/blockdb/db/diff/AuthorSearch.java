@@ -49,7 +49,8 @@ public record AuthorSearch(List<String> authors, String meaning, List<String> wa
             } else {
                 boolean hidden = visible.size() < all.size();
                 meanings.add("an end user or program named '" + text + "'"
-                        + (found.isEmpty() && !hidden ? " (no principal has this name)" : ""));
+                        + (found.isEmpty() && !hidden ? " (no principal has this name)" : "")
+                        + (found.isEmpty() ? substitute(text) : ""));
                 if (found.isEmpty() && hidden) {
                     warnings.add(hiddenName(text));
                 }
@@ -63,6 +64,13 @@ public record AuthorSearch(List<String> authors, String meaning, List<String> wa
             return author.hasEndUser() ? "the end user '" + author.toString().substring(1) + "'" : "no recorded author";
         }
         return (author.hasEndUser() ? "the end user " : "the principal ") + author.describe(name);
+    }
+
+    private static String substitute(String login) {
+        return login.contains("/") || login.contains("#")
+                ? " or '" + Author.endUserOf(login)
+                        + "' (up to release 0.4.0, follow recorded such a user only in its table of transactions)"
+                : "";
     }
 
     private static String hiddenName(String text) {

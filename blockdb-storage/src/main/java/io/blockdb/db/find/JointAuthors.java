@@ -52,11 +52,13 @@ public final class JointAuthors {
             return REFERENCES_WARNING;
         }
         for (String text : authors) {
-            // A user who cannot be part of an author, such as a#b, may still be one of several.
-            if (!text.isEmpty() && !text.contains("/") && !Principal.isId(text) && isOfSeveral(author)) {
+            Author asked = Author.parse(text);
+            // A login name may have / and #. So /eve#EXT#@corp.example may be one name, without a reference.
+            boolean mayBeName =
+                    asked.hasEndUser() ? asked.reference().contains("#") : !text.isEmpty() && !Principal.isId(text);
+            if (mayBeName && isOfSeveral(author)) {
                 return USERS_WARNING;
             }
-            Author asked = Author.parse(text);
             if (asked.hasEndUser() && mayInclude(author, asked)) {
                 return asked.endUser().equals(author.endUser()) ? REFERENCES_WARNING : USERS_WARNING;
             }

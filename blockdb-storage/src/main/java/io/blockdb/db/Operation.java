@@ -184,6 +184,9 @@ public sealed interface Operation {
         }
     }
 
+    /** Writes an entry of {@code _breaks}, unless its key has one. It is the only operation of its batch. */
+    record RecordBreak(byte[] key, byte[] value) implements Operation {}
+
     /** Switches the proofs of state of a table on or off. */
     record SetProved(TableName table, boolean proved) implements Operation {}
 

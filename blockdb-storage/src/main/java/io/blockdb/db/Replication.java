@@ -71,6 +71,14 @@ public interface Replication {
      */
     default void requireLevel(int level) {}
 
+    /** Whether all members can apply a level of the rules. While one cannot, this answers at once. */
+    default boolean allKnow(int level) {
+        return true;
+    }
+
+    /** Passes the waiting breaks on to the members that answer. */
+    default void shareBreaks() {}
+
     /** Whether this database does the background work that writes for all members. */
     default boolean leads() {
         return true;

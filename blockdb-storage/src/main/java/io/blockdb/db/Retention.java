@@ -1,14 +1,17 @@
 package io.blockdb.db;
 
+import io.blockdb.base.Internal;
 import io.blockdb.base.TableName;
 import io.blockdb.db.commit.WritePath;
 import io.blockdb.db.erasure.RetentionReader;
 import io.blockdb.db.erasure.RetentionSweeper;
+import io.blockdb.db.format.Break;
 import io.blockdb.db.state.ReadView;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The retention rules and legal holds of a database. Both are entries of the ledger, and bind everybody: an erasure that
@@ -70,6 +73,38 @@ public final class Retention {
      */
     public long eraseDue() throws IOException {
         return sweeper.eraseDue();
+    }
+
+    /**
+     * Whether the background erasure waits for {@link #resume}. It does after a restore, a recovery or a repair that may have lost
+     * blocks, because those may have had a hold or a longer period.
+     */
+    public boolean isWaiting() throws IOException {
+        return !writePath.breaks().unresumed().isEmpty();
+    }
+
+    /**
+     * Lets the background erasure go on, and records that in the ledger. First repeat the holds and periods that were lost.
+     *
+     * @return false if it did not {@linkplain #isWaiting wait}; nothing was written then
+     */
+    public boolean resume(String author) throws IOException {
+        long now = views.get().timeMicros();
+        List<Break> losses = writePath.breaks().unresumed();
+        for (Break loss : losses) {
+            writePath.record(loss.resumed(now, author));
+        }
+        return !losses.isEmpty();
+    }
+
+    /**
+     * Pauses the background erasure whenever there is a reason. Health asks for it too, so the answer must be quick.
+     *
+     * @hidden
+     */
+    @Internal
+    public void pauseWhile(Supplier<@Nullable String> reason) {
+        sweeper.pauseWhile(reason);
     }
 
     /**

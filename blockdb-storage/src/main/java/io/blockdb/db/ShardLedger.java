@@ -9,6 +9,7 @@ import io.blockdb.db.commit.DefinitionCommitter;
 import io.blockdb.db.commit.ReadRanges;
 import io.blockdb.db.commit.TableCreationPlan;
 import io.blockdb.db.commit.WritePath;
+import io.blockdb.db.format.Break;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.index.LastBlockCache;
 import io.blockdb.db.results.TableCreation;
@@ -16,6 +17,7 @@ import io.blockdb.db.rules.LevelTable;
 import io.blockdb.db.rules.RulesTable;
 import io.blockdb.db.rules.ShardsTable;
 import io.blockdb.db.rules.TransactionsTable;
+import io.blockdb.db.state.Breaks;
 import io.blockdb.db.state.KeyCursor;
 import io.blockdb.db.state.LedgerState;
 import io.blockdb.db.state.ReadViewFactory;
@@ -95,11 +97,7 @@ public final class ShardLedger {
 
     /** Makes this ledger a shard. It must have no entries of clients. Repeating it writes nothing. */
     public void declare(ShardLayout layout) throws IOException {
-        Commit unused = writePath.system(
-                List.of(
-                        new Operation.RaiseLevel(ShardsTable.LEVEL, LevelTable.WRITER),
-                        new Operation.DeclareShards(layout)),
-                "");
+        Commit unused = writePath.define(List.of(new Operation.DeclareShards(layout)), "");
     }
 
     /** What every shard must commit before some definitions, or null if the level of a new shard is enough. */
@@ -111,6 +109,19 @@ public final class ShardLedger {
     /** The level of the rules that this ledger has reached. */
     public int level() {
         return state.level();
+    }
+
+    /** The breaks of this ledger, written or waiting. */
+    public Breaks breaks() {
+        return writePath.breaks();
+    }
+
+    /**
+     * Stores a break durably, and writes its entry. It only waits for a later write while a member lacks the level, or if a write
+     * could fork the ledger of a cluster. Repeating it adds nothing.
+     */
+    public void record(Break added) throws IOException {
+        writePath.record(added);
     }
 
     /** The definitions without those that ask for nothing. */

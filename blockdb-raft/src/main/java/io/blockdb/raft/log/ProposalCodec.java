@@ -87,6 +87,7 @@ public final class ProposalCodec {
     private static final int ADD_IF_UNCHANGED = 38;
     private static final int SET_GROUP = 39;
     private static final int SKIPS_DELETED_KEYS = 40;
+    private static final int RECORD_BREAK = 41;
 
     private ProposalCodec() {}
 
@@ -230,6 +231,8 @@ public final class ProposalCodec {
             out.sized(place.prefix()).text(place.reason());
         } else if (operation instanceof Operation.ReleaseHold release) {
             out.u8(RELEASE_HOLD).text(release.name()).text(release.reason());
+        } else if (operation instanceof Operation.RecordBreak recorded) {
+            out.u8(RECORD_BREAK).sized(recorded.key()).sized(recorded.value());
         } else if (operation instanceof Operation.Sweep sweep) {
             out.u8(SWEEP).text(sweep.table().toString());
             out.i64(sweep.rule()).i64(sweep.next()).i64(sweep.held()).i64(sweep.seen());
@@ -398,6 +401,7 @@ public final class ProposalCodec {
             case PLACE_HOLD -> new Operation.PlaceHold(in.text(), table(in), in.sized(), in.text());
             case RELEASE_HOLD -> new Operation.ReleaseHold(in.text(), in.text());
             case SWEEP -> new Operation.Sweep(table(in), in.i64(), in.i64(), in.i64(), in.i64());
+            case RECORD_BREAK -> new Operation.RecordBreak(in.sized(), in.sized());
             case PREPARE -> new Operation.Prepare(in.text(), LedgerId.of(in.bytes(LedgerId.LENGTH)), in.i64());
             case DECIDE -> new Operation.Decide(in.text(), parts(in));
             case END_PART -> new Operation.EndPart(in.text(), in.i64());

@@ -17,7 +17,7 @@ public enum FoundWrites {
     SOME;
 
     private static final Set<TableName> UPKEEP =
-            Set.of(SystemTables.KEYS, SystemTables.FORMAT, SystemTables.STATE, SystemTables.PARTS);
+            Set.of(SystemTables.KEYS, SystemTables.FORMAT, SystemTables.STATE, SystemTables.PARTS, SystemTables.BREAKS);
 
     /** Whether a block has such a write. */
     public static boolean areIn(LedgerBlock block) throws CorruptionException {

@@ -104,6 +104,13 @@ public final class RulesVersionGate {
         }
     }
 
+    /** Whether all members have last said that they know a level of the rules. Does not ask. */
+    public boolean allKnow(int level) {
+        return !group.peers().isEmpty()
+                && others().allMatch(peer -> peerVersions.levelOf(peer) >= level)
+                && (group.shard() == 0 || cluster.get().allKnow(level));
+    }
+
     /** Whether all members know the current rules. Waits up to a second for a member that was never asked. */
     public boolean isOpen() {
         if (!unconfirmedPeers().stream().allMatch(peer -> awaited.contains(peer.getId()))) {

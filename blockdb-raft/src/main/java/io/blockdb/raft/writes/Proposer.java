@@ -391,6 +391,11 @@ public final class Proposer implements Replication {
     }
 
     @Override
+    public boolean allKnow(int level) {
+        return gate.allKnow(level);
+    }
+
+    @Override
     public boolean leads() {
         return !refuses() && group.leads();
     }

@@ -69,6 +69,7 @@ final class CommitPipeline {
     private final FieldIndexes indexes;
     private final Timings timings;
     private final Replication replication;
+    private final BreakWriter breaks;
     private final int groupEntriesMax;
     private final Executor leaders;
     private final DelayedWrites delayed;
@@ -97,11 +98,17 @@ final class CommitPipeline {
      *     it
      */
     CommitPipeline(
-            LedgerState state, FieldIndexes indexes, Replication replication, int groupEntriesMax, Executor leaders) {
+            LedgerState state,
+            FieldIndexes indexes,
+            Replication replication,
+            BreakWriter breaks,
+            int groupEntriesMax,
+            Executor leaders) {
         this.state = state;
         this.indexes = indexes;
         this.timings = state.timings();
         this.replication = replication;
+        this.breaks = breaks;
         this.groupEntriesMax = groupEntriesMax;
         this.leaders = leaders;
         this.delayed = new DelayedWrites(state.throttle());
@@ -219,9 +226,9 @@ final class CommitPipeline {
         }
     }
 
-    /** Whether nobody leads at the moment, and the throttle lets a write pass. */
+    /** Whether nobody leads at the moment, the throttle lets a write pass, and no break must precede it. */
     boolean isIdle() {
-        return !led.get() && !delayed.mustWait();
+        return !led.get() && !delayed.mustWait() && breaks.isIdle();
     }
 
     /** Makes the caller the leader, unless another thread leads or waits. It must then call {@link #stopLeading}. */
@@ -410,6 +417,7 @@ final class CommitPipeline {
     private CompletableFuture<List<Outcome>> replicate(List<Batch> batches, int share) {
         try {
             state.checkWritable();
+            breaks.writeBefore(batches);
             return replication.replicate(batches, share);
         } catch (ReadOnlyException | RuntimeException | Error e) {
             return CompletableFuture.failedFuture(e);

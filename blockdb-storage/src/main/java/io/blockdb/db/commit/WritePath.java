@@ -13,10 +13,12 @@ import io.blockdb.db.Replication;
 import io.blockdb.db.WriteBatch;
 import io.blockdb.db.find.ValueRule;
 import io.blockdb.db.find.execution.FieldIndexes;
+import io.blockdb.db.format.Break;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.rules.LevelTable;
 import io.blockdb.db.rules.RetentionTable;
 import io.blockdb.db.rules.StateTable;
+import io.blockdb.db.state.Breaks;
 import io.blockdb.db.state.LedgerState;
 import io.blockdb.io.Environment;
 import io.blockdb.proof.EntryLeaf;
@@ -44,6 +46,7 @@ import org.jspecify.annotations.Nullable;
 public final class WritePath {
     private final Environment environment;
     private final LedgerState state;
+    private final Breaks breaks;
     private final @Nullable Replication replication;
 
     /** Null if the database is written through its engine only. */
@@ -56,9 +59,15 @@ public final class WritePath {
     private final @Nullable SinglePutFastPath fastPath;
 
     /** @param replication null if the database is written through its engine only */
-    public WritePath(LedgerState state, FieldIndexes indexes, Options options, @Nullable Replication replication) {
+    public WritePath(
+            LedgerState state,
+            FieldIndexes indexes,
+            Breaks breaks,
+            Options options,
+            @Nullable Replication replication) {
         this.environment = options.environment();
         this.state = state;
+        this.breaks = breaks;
         this.replication = replication;
         this.leaders = new ThreadPoolExecutor(
                 1,
@@ -70,7 +79,13 @@ public final class WritePath {
                 (task, closed) -> task.run());
         this.pipeline = replication == null
                 ? null
-                : new CommitPipeline(state, indexes, replication, options.blockchainBatchSize(), leaders);
+                : new CommitPipeline(
+                        state,
+                        indexes,
+                        replication,
+                        new BreakWriter(state, breaks, replication),
+                        options.blockchainBatchSize(),
+                        leaders);
         this.syncer = options.walSyncIntervalMillis() > 0 && !options.readOnly()
                 ? new BackgroundSync(state, options.walSyncIntervalMillis())
                 : null;
@@ -223,6 +238,32 @@ public final class WritePath {
     /** Commits operations on system tables as one batch. */
     public Commit system(List<Operation> operations, String author) throws IOException {
         return pipeline().commit(prepare(operations, author, null, List.of()));
+    }
+
+    public Breaks breaks() {
+        return breaks;
+    }
+
+    /** As {@code ShardLedger.record}. */
+    public void record(Break added) throws IOException {
+        CommitPipeline commits = pipeline();
+        Replication members = Objects.requireNonNull(replication);
+        Batch batch = BreakWriter.batchOf(added);
+        breaks.add(List.of(added));
+        members.shareBreaks();
+        // Without its cluster, a ledger does not know whether other members have survived with more blocks.
+        boolean mayFork = members instanceof OfflineMemberReplication
+                || (members instanceof LocalReplication && breaks.isRestoredFromCluster());
+        if (!mayFork && BreakWriter.canWrite(state, members)) {
+            try {
+                Commit unused = commits.commit(batch);
+            } catch (RefusedException e) {
+                if (e.reason() != RefusedException.Reason.LEVEL_CONFLICT) {
+                    throw e;
+                }
+                // The level could not be raised after all, so the break waits.
+            }
+        }
     }
 
     /** As {@code Store.define}. Raises the level of the rules in the same batch, so that a refusal leaves it as it was. */

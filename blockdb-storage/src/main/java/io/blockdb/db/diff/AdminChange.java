@@ -9,6 +9,7 @@ import io.blockdb.base.KeyText;
 import io.blockdb.base.TableName;
 import io.blockdb.base.TimeText;
 import io.blockdb.db.RetentionRule;
+import io.blockdb.db.format.Break;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.rules.PrincipalsTable;
 import io.blockdb.db.rules.RulesTable;
@@ -29,7 +30,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Describes an entry that has changed rights, tables, rules, retention, holds or signing keys.
+ * Describes an entry that has changed rights, tables, rules, retention, holds or signing keys, or that records a break.
  *
  * @param view has the names of the principals
  * @param before the previous value of the key; null if there is none
@@ -45,12 +46,13 @@ record AdminChange(ReadView view, TableName table, byte[] key, byte @Nullable []
             SystemTables.INDEXES,
             SystemTables.STATE,
             SystemTables.RETENTION,
-            SystemTables.HOLDS);
+            SystemTables.HOLDS,
+            SystemTables.BREAKS);
     private static final Map<Character, String> UNITS = Map.of('y', "year", 'd', "day", 'h', "hour", 's', "second");
 
-    /** The system tables whose entries a ledger lists. Each shard has its own keys, and repeats the definitions of the first one. */
+    /** The system tables whose entries a ledger lists. Each shard has its own keys and breaks, and repeats the definitions of the first one. */
     static Set<TableName> tablesOf(ReadView view) throws IOException {
-        return place(view).shard() == 0 ? TABLES : Set.of(SystemTables.KEYS);
+        return place(view).shard() == 0 ? TABLES : Set.of(SystemTables.KEYS, SystemTables.BREAKS);
     }
 
     private static StateTable.Place place(ReadView view) throws IOException {
@@ -77,6 +79,7 @@ record AdminChange(ReadView view, TableName table, byte[] key, byte @Nullable []
             case "_state" -> proofs();
             case "_retention" -> retention();
             case "_holds" -> hold();
+            case "_breaks" -> ledgerBreak();
             default -> throw new IllegalStateException("no sentence is defined for table " + table);
         };
     }
@@ -90,6 +93,7 @@ record AdminChange(ReadView view, TableName table, byte[] key, byte @Nullable []
                         && Stream.concat(grantsOnlyIn(before, after).stream(), grantsOnlyIn(after, before).stream())
                                 .anyMatch(grant -> grant.table() == null || tables.contains(grant.table()));
             case "_credentials", "_keys" -> false;
+            case "_breaks" -> true;
             case "_holds" -> names.contains(field(after, "table"));
             case "_indexes" -> names.contains(keyStart());
             default -> names.contains(name());
@@ -144,6 +148,12 @@ record AdminChange(ReadView view, TableName table, byte[] key, byte @Nullable []
         String node = field(after, "node");
         return (isActive() ? "Added" : "Retired") + " the signing key " + name() + (node.isEmpty() ? "" : " of " + node)
                 + (place.shards() > 1 ? " in shard " + place.shard() : "");
+    }
+
+    private String ledgerBreak() throws IOException {
+        StateTable.Place place = place(view);
+        return Break.parse(Objects.requireNonNull(after), "").sentence()
+                + (place.shards() > 1 ? " (shard " + place.shard() + ")" : "");
     }
 
     private String definition() throws IOException {

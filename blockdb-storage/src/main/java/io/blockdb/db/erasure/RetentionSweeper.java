@@ -23,6 +23,7 @@ import io.blockdb.db.rules.HoldsTable;
 import io.blockdb.db.rules.RetentionTable;
 import io.blockdb.db.rules.SweepsTable;
 import io.blockdb.db.state.BlockInfoCache;
+import io.blockdb.db.state.Breaks;
 import io.blockdb.db.state.KeyCursor;
 import io.blockdb.db.state.LedgerState;
 import io.blockdb.db.state.ReadView;
@@ -40,7 +41,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -114,6 +117,8 @@ public final class RetentionSweeper {
     private final ReadViewFactory views;
     private final Environment.Clock clock;
     private final Recorder recorder;
+    private final Breaks breaks;
+    private final List<Supplier<@Nullable String>> pauses = new CopyOnWriteArrayList<>();
     private final SpaceReclaimer reclaimer;
     private final ClockJumpDetector leap;
     private final Map<TableName, TableSweep.Position> positions = new ConcurrentHashMap<>();
@@ -131,6 +136,7 @@ public final class RetentionSweeper {
             LedgerState state,
             ReadViewFactory views,
             BlockInfoCache infos,
+            Breaks breaks,
             Options options,
             SpaceReclaimer reclaimer,
             Recorder recorder) {
@@ -139,6 +145,7 @@ public final class RetentionSweeper {
         this.views = views;
         this.clock = options.environment().clock();
         this.recorder = recorder;
+        this.breaks = breaks;
         this.leap = new ClockJumpDetector(clock, views, infos);
         this.reportRoundsMax = options.readOnly() ? ROUNDS_MAX : REPORT_ROUNDS_MAX;
         this.duty = state.duties()
@@ -147,6 +154,7 @@ public final class RetentionSweeper {
                         .overdueAfter(Duration.ofHours(1))
                         .behind("seconds", () -> overdueSeconds(reportRoundsMax))
                         .check(State.OVERDUE, this::neglect)
+                        .check(State.PAUSED, this::reportedPause)
                         .check(State.PAUSED, this::postponement));
     }
 
@@ -171,6 +179,9 @@ public final class RetentionSweeper {
         ReadView view = views.now();
         List<Task> tasks = tasks(view);
         doneAt.keySet().retainAll(new HashSet<>(tasks));
+        if (pause() != null) {
+            return StepResult.STANDBY; // Every member reports the reason, and only while it lasts.
+        }
         String doubt = clock.doubt();
         if (doubt != null && !tasks.isEmpty()) {
             return StepResult.paused(doubt);
@@ -183,12 +194,41 @@ public final class RetentionSweeper {
                             + " If the clock is right, erasing goes on after a day without a restart, or a day after"
                             + " the next write. Without a cluster, you can also stop the server and run 'erase --due'");
         }
-        Erased erased = erase(view, tasks.stream().filter(task -> !rests(task)).toList());
+        Erased erased = erase(view, tasks.stream().filter(task -> !rests(task)).toList(), true);
         if (erased.refusal != null) {
             LOG.debug("the values of a refused batch are found again", erased.refusal);
         }
         erased.done.forEach(task -> doneAt.put(task, clock.nanos()));
         return StepResult.moreIf(erased.sweeps.moreOrThrow());
+    }
+
+    /** As {@code Retention.pauseWhile}. */
+    public void pauseWhile(Supplier<@Nullable String> reason) {
+        pauses.add(reason);
+    }
+
+    /** Why nothing may be erased in the background now. Null if it may, or if no rule erases anyway. */
+    private @Nullable String pause() throws IOException {
+        if (state.level() < RetentionTable.LEVEL || tasks(views.now()).isEmpty()) {
+            return null;
+        }
+        String reason = breaks.whyErasureWaits();
+        return reason != null
+                ? reason
+                : pauses.stream()
+                        .map(Supplier::get)
+                        .filter(Objects::nonNull)
+                        .findFirst()
+                        .orElse(null);
+    }
+
+    private @Nullable String reportedPause() {
+        try {
+            return replication == null ? null : pause();
+        } catch (IOException | IllegalStateException e) {
+            LOG.debug("it is not known whether erasing is paused", e);
+            return null;
+        }
     }
 
     private boolean rests(Task task) {
@@ -217,7 +257,7 @@ public final class RetentionSweeper {
      * Erases due values of some tasks, at most about as many as one step overwrites, and waits for that step. Two threads may
      * do that at once. Then a batch of one is refused, and each progress that they leave is true.
      */
-    private Erased erase(ReadView view, List<Task> tasks) throws IOException {
+    private Erased erase(ReadView view, List<Task> tasks, boolean inBackground) throws IOException {
         Map<Task, TableSweep> accepted = begin(view, tasks, false);
         Sweeps sweeps = new Sweeps(view, accepted.values());
         if (accepted.isEmpty()) {
@@ -228,6 +268,10 @@ public final class RetentionSweeper {
         try (ErasureGroup group = new ErasureGroup(state)) {
             for (int round = 0; round < ROUNDS_MAX && sweeps.hasMore() && !group.isFull(); round += COMMITTED_ROUNDS) {
                 sweeps.read(COMMITTED_ROUNDS);
+                if (inBackground && pause() != null) {
+                    accepted.clear();
+                    break;
+                }
                 for (Task task : List.copyOf(accepted.keySet())) {
                     TableSweep sweep = Objects.requireNonNull(accepted.get(task));
                     try {
@@ -342,7 +386,7 @@ public final class RetentionSweeper {
         int refusals = 0;
         for (boolean more = true; more; ) {
             ReadView view = views.now();
-            Erased result = erase(view, tasks(view));
+            Erased result = erase(view, tasks(view), false);
             erased += result.values;
             refusals = result.values > 0 ? 0 : refusals;
             if (result.refusal != null && ++refusals == ATTEMPTS_MAX) {

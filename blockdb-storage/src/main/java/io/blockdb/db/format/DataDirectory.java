@@ -40,6 +40,7 @@ import org.slf4j.LoggerFactory;
  *   quarantine/  data that recovery cut off or a repair replaced
  *   anchors/     what the anchors of a server have accepted
  *   raft/PEER    marks the directory of a member of a cluster, to which only the cluster writes
+ *   BREAKS       restores and other breaks that wait to become entries
  *   PAST         marks a restore to the past, which takes no writes
  *   PROBE        written by a server to test whether the disk accepts writes again, and deleted at once
  * </pre>
@@ -84,6 +85,8 @@ public final class DataDirectory implements Closeable {
             MemberList.FILE_NAME,
             MemberList.TEMPORARY_NAME,
             BACKUP_WRITER,
+            BreaksFile.NAME,
+            BreaksFile.TEMPORARY_NAME,
             KnownBackups.FILE_NAME,
             KnownBackups.TEMPORARY_NAME,
             BackupFormat.FILE_NAME,

@@ -38,6 +38,7 @@ public final class SystemTables {
     public static final TableName HOLDS = TableName.of("_holds");
     public static final TableName SWEEPS = TableName.of("_sweeps");
     public static final TableName RULES = TableName.of("_rules");
+    public static final TableName BREAKS = TableName.of("_breaks");
 
     /** The tables whose entries change the rules for later entries. */
     public static final Set<TableName> KNOWN = Set.of(
@@ -54,6 +55,7 @@ public final class SystemTables {
             HOLDS,
             SWEEPS,
             RULES,
+            BREAKS,
             STATE);
 
     public static final int REQUEST_ID_LENGTH_MAX = 128;

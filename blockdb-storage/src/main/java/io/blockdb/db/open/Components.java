@@ -25,6 +25,8 @@ import io.blockdb.db.erasure.SpaceReclaimer;
 import io.blockdb.db.find.execution.FieldIndexVerifier;
 import io.blockdb.db.find.execution.FieldIndexes;
 import io.blockdb.db.find.execution.UniqueLookup;
+import io.blockdb.db.format.Break;
+import io.blockdb.db.format.BreaksFile;
 import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.index.FrameIndexWriter;
 import io.blockdb.db.index.IndexMaintenance;
@@ -32,6 +34,7 @@ import io.blockdb.db.index.LsmIndex;
 import io.blockdb.db.signing.SigningService;
 import io.blockdb.db.signing.SystemTableWriter;
 import io.blockdb.db.state.BlockInfoCache;
+import io.blockdb.db.state.Breaks;
 import io.blockdb.db.state.LedgerState;
 import io.blockdb.db.state.ReadViewFactory;
 import io.blockdb.db.state.StatsReader;
@@ -70,6 +73,7 @@ public final class Components implements Closeable {
     public final BlockInfoCache blocks;
     public final ReadViewFactory views;
     public final ErasureOperations erasures;
+    public final Breaks breaks;
 
     private final @Nullable IndexMaintenance maintenance;
     private final @Nullable Replication replication;
@@ -96,6 +100,7 @@ public final class Components implements Closeable {
     private Components(
             DataDirectory directory,
             Options options,
+            List<Break> waiting,
             DatabaseOpener.OpenResult opened,
             Function<BlockAppender, @Nullable Replication> replicating) {
         this.directory = directory;
@@ -106,10 +111,11 @@ public final class Components implements Closeable {
         this.fieldIndexes = new FieldIndexes(directory, options, state);
         this.blocks = new BlockInfoCache(state);
         this.views = new ReadViewFactory(state, options.environment().clock(), blocks);
+        this.breaks = new Breaks(state, views, blocks, directory.root(), options, waiting);
         this.reclaimer = new SpaceReclaimer(state, views, options);
         this.appender = new BlockAppender(state, new UniqueLookup(state, fieldIndexes), reclaimer.copyThinner());
         this.replication = replicating.apply(appender);
-        this.writePath = new WritePath(state, fieldIndexes, options, replication);
+        this.writePath = new WritePath(state, fieldIndexes, breaks, options, replication);
         this.scrubber = new Scrubber(directory, options, state, state.duties());
         SystemTableWriter own = writePath::system;
         this.signing = new SigningService(directory, options, state, own, replication, state.duties());
@@ -138,7 +144,8 @@ public final class Components implements Closeable {
                 : DataDirectory.open(files, directory, false, options.createIfMissing());
         try {
             Options fenced = options.withEnvironment(options.environment().withFileSystem(data.fencedFiles()));
-            Components parts = new Components(data, fenced, recovery.run(data, fenced), replicating);
+            List<Break> waiting = BreaksFile.read(files, directory);
+            Components parts = new Components(data, fenced, waiting, recovery.run(data, fenced), replicating);
             parts.startRenewingLock();
             parts.fieldIndexes.begin();
             parts.scrubber.start();
@@ -195,7 +202,8 @@ public final class Components implements Closeable {
 
     /** Makes what erases old values, and starts it if the options say so. */
     public RetentionSweeper startSweeper(SweepWriter writer) {
-        RetentionSweeper sweeper = new RetentionSweeper(state, views, blocks, options, reclaimer, writer::write);
+        RetentionSweeper sweeper =
+                new RetentionSweeper(state, views, blocks, breaks, options, reclaimer, writer::write);
         if (replication != null && options.backgroundErasure() && !options.readOnly()) {
             sweeper.start(replication);
         }

@@ -17,6 +17,7 @@ public final class AllSystemTables {
             new RetentionTable(),
             new HoldsTable(),
             new SweepsTable(),
+            new BreaksTable(),
             new PrincipalsTable(),
             new CredentialsTable(),
             new TransactionsTable(),

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /** {@code _format}: one key with the level of the rules that decide proposals. The level is only raised. */
 public final class LevelTable extends SystemTable {
     /** The highest level that this version implements. */
-    public static final int LEVEL = 9;
+    public static final int LEVEL = 10;
 
     /** The level of new ledgers. It is raised when a later one is first needed, so that older releases can read more ledgers. */
     public static final int FIRST = 1;
@@ -39,6 +39,8 @@ public final class LevelTable extends SystemTable {
                 level = Math.max(level, IndexesTable.levelOf(index.unique()));
             } else if (definition instanceof Operation.SetRetention || definition instanceof Operation.PlaceHold) {
                 level = Math.max(level, RetentionTable.LEVEL);
+            } else if (definition instanceof Operation.DeclareShards) {
+                level = Math.max(level, ShardsTable.LEVEL);
             } else if (definition instanceof Operation.SetProved) {
                 level = Math.max(level, StateTable.LEVEL);
             } else if (definition instanceof Operation.SetRule || definition instanceof Operation.SetImplicitTables) {

@@ -71,6 +71,9 @@ public final class SystemTableHistory {
     /** The open parts, by the id of their transaction. */
     final Map<String, OpenPart> parts = new HashMap<>();
 
+    /** The keys of the breaks. */
+    final Set<String> breaks = new HashSet<>();
+
     boolean hasLayout;
 
     /** Id of the ledger, as the header of the current block states it. */

@@ -105,6 +105,19 @@ class SystemTableChecksTest {
     }
 
     @Test
+    void aBreakNeedsItsLevelItsKeyAndItsOwnBatchAndIsRecordedOnce() throws Exception {
+        String key = "ledger/0000000000000003/0000000000000008/restored";
+        byte[] value = json("{'kind':'restored','blocks':3,'since':7,'at':8}");
+        needsLevel(10, "_breaks", key, value);
+        says("recorded twice", check("_breaks", key, value));
+        says("expected " + key, check("_breaks", "other", value));
+        says("neither be erased", check("_breaks", key, null));
+        byte[] leaf = EntryLeaf.encode(EntryLeaf.KIND_PUT, NONE, TableName.DEFAULT, value, NONE, NONE, 0, true);
+        history.batch.add(EntryLeaf.parse(leaf, 0, leaf.length));
+        says("shares its batch", check("_breaks", key, value));
+    }
+
+    @Test
     void aLevelNamesItsWriter() {
         assertArrayEquals(json("{'level':2,'writer':'w'}"), LevelTable.value(2, "w"));
     }

@@ -66,7 +66,7 @@ public final class ApiCheck {
         SortedSet<String> internal = new TreeSet<>();
         for (Class<?> type : types) {
             Set<String> lines = ApiListing.of(type);
-            if (!lines.isEmpty() && added.containsAll(lines) && isInternal(type)) {
+            if (!lines.isEmpty() && added.containsAll(lines) && isInternal(type) && !isCaseOfSealedType(type)) {
                 internal.add(type.getName());
             }
         }
@@ -81,6 +81,12 @@ public final class ApiCheck {
         String advice = addedFile.toAbsolutePath() + ". If you mean it, run this test with -Dblockdb.rewrite=true";
         requireNone(without(added, listed), "This new API is not listed in " + advice);
         requireNone(without(listed, added), "This API is gone, but still listed in " + advice);
+    }
+
+    /** Java allows such a class in no other package. If the sealed type is new too, that one is reported. */
+    private static boolean isCaseOfSealedType(Class<?> type) {
+        Class<?> outer = type.getEnclosingClass();
+        return outer != null && outer.isSealed() && outer.isAssignableFrom(type);
     }
 
     private static boolean isInternal(Class<?> type) {

@@ -187,3 +187,15 @@ test("a long search shows its progress, stops and continues, and its rows come f
     assert.equal(await marks(page, ".mark"), mark);
   }
 });
+
+test("the list says how much bookkeeping it leaves out, and shows it when asked", async (t) => {
+  const server = await single;
+  const page = await tab(t, server, server.token);
+  await page.route(/\/api\/v1\/activity\?.*hide_bookkeeping=true/, (asked) =>
+    asked.fulfill({ json: { entries: [], examined: 6, remaining: 0, hidden: 6 } }),
+  );
+  await visit(page, "activity?author=jonas");
+  assert.match(await textOf(page), /leaves out 6 entries/);
+  await press(page, "Show bookkeeping");
+  assert.match(await textOf(page), /Changed by jonas/);
+});

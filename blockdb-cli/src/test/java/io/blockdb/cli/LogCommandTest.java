@@ -13,6 +13,7 @@ import io.blockdb.db.TablePolicy;
 import io.blockdb.db.WriteBatch;
 import io.blockdb.server.Server;
 import io.blockdb.server.config.ServerConfig;
+import io.blockdb.service.Bookkeeping;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -262,6 +263,29 @@ class LogCommandTest {
                     run(0, log).out().endsWith("eve, entry 9\n (the value of entry 5; auditors see the reason)\n\n"));
             assertTrue(run(0, log + " -o csv").out().contains(",9,5,,03/ä,erased,"));
             assertTrue(run(0, log + " -o json").out().contains("\"reason\":null"));
+        }
+    }
+
+    @Test
+    void onlyTheTextLeavesOutBookkeepingAndOnlyThatOfItsOwner() throws IOException {
+        TableName table = Bookkeeping.TABLE_OF_RELAY;
+        try (BlockDb db = BlockDb.open(cli.directory(), Options.defaults())) {
+            for (String key : List.of(Bookkeeping.SOURCE_KEY, "marker", "forged")) {
+                db.write(new WriteBatch()
+                        .author(key.equals("forged") ? "eve" : "relay")
+                        .put(table, bytes(key), Bookkeeping.tag(bytes(key), null, bytes("{'n':1}"))));
+            }
+        }
+        CliHarness.Result text = run(0, "log");
+        assertSays("left out 2 entries", text);
+        assertEquals(
+                List.of("blockdb_outbox forged"),
+                text.out()
+                        .lines()
+                        .filter(line -> line.startsWith("blockdb_outbox"))
+                        .toList());
+        for (String option : List.of("--bookkeeping", "--table blockdb_outbox", "--output json", "--output csv")) {
+            assertTrue(run(0, "log " + option).out().contains("marker"), option);
         }
     }
 }

@@ -33,8 +33,11 @@ import org.jspecify.annotations.Nullable;
 public record ActivityReader(Replica first, DatedCut present, Ledgers ledgers) {
     private static final int SHARE_MIN = 8;
 
-    /** The ledgers of a database. */
-    public interface Ledgers {
+    /** How many entries are read for a short page that has met bookkeeping. */
+    private static final int CANDIDATES_MIN = 250;
+
+    /** The ledgers of a database, at the moment that is asked. */
+    public interface Ledgers extends Moment {
         /** The cut of a past moment. A time before the first block gives that block, which has no entry of a client. */
         Cut cutOf(ReadPoint at) throws IOException;
 
@@ -60,18 +63,27 @@ public record ActivityReader(Replica first, DatedCut present, Ledgers ledgers) {
 
     /** As {@link Moment#activity}. */
     public ActivityResult read(ActivityRequest request, Predicate<String> named) throws IOException {
+        int limit = request.query().limit();
+        ActivityResult result = read(request, named, limit);
+        boolean isShort = result.hidden() > 0 && result.cursor() != null && limit < CANDIDATES_MIN;
+        return isShort ? read(request, named, CANDIDATES_MIN) : result;
+    }
+
+    /** @param candidates how many entries to read, including those that are left out */
+    private ActivityResult read(ActivityRequest request, Predicate<String> named, int candidates) throws IOException {
         ActivityQuery query = request.query();
         String owner = LocalStore.ledgerOf(first.database());
         Position at = request.cursor() == null ? begin(request) : parse(request.cursor(), owner);
         AuthorSearch author =
                 AuthorSearch.resolve(query.authors(), () -> first.principals().list(), named);
         ActivityQuery share = query.by(author.authors())
-                .limit(Math.min(query.limit(), SHARE_MIN + 2 * query.limit() / at.remaining.size()));
+                .limit(Math.min(candidates, SHARE_MIN + 2 * candidates / at.remaining.size()));
         Set<String> leftOut = new ConcurrentSkipListSet<>();
         List<Source> sources = ledgers.pages(at.from, at.to, share, at.remaining, leftOut::add).stream()
                 .map(Source::new)
                 .toList();
-        ActivityPage page = merge(sources, query.limit());
+        Bookkeeping hidden = new Bookkeeping(ledgers);
+        ActivityPage page = merge(sources, query.limit(), request.hideBookkeeping() ? hidden : null);
         String remaining = sources.stream()
                 .map(source -> Long.toString(source.remaining()))
                 .collect(Collectors.joining("."));
@@ -83,7 +95,8 @@ public record ActivityReader(Replica first, DatedCut present, Ledgers ledgers) {
                 new SearchNotes(author.authors(), SearchSummary.of(query, author), author.warnings())
                         .with(List.copyOf(leftOut))
                         .with(unknownField(query, at.to))
-                        .with(futureStart(request.from())));
+                        .with(futureStart(request.from())),
+                hidden.found());
     }
 
     /** The end of today is a usual start. A later one is rather a mistyped year. */
@@ -109,7 +122,7 @@ public record ActivityReader(Replica first, DatedCut present, Ledgers ledgers) {
                 probe,
                 Collections.nCopies(to.heights().size(), Long.MAX_VALUE),
                 warning -> {});
-        ActivityPage sample = merge(parts.stream().map(Source::new).toList(), 1);
+        ActivityPage sample = merge(parts.stream().map(Source::new).toList(), 1, null);
         return SearchSummary.unknownField(sample.gaps(), sample.remaining() == 0);
     }
 
@@ -156,14 +169,18 @@ public record ActivityReader(Replica first, DatedCut present, Ledgers ledgers) {
     }
 
     /** Stops where the next row might be one that a ledger has yet to read. */
-    private static ActivityPage merge(List<Source> sources, int limit) {
+    private static ActivityPage merge(List<Source> sources, int limit, @Nullable Bookkeeping hidden)
+            throws IOException {
         List<ActivityPage.Row> rows = new ArrayList<>();
         Source next = latest(sources);
         for (long bytes = 0;
                 !next.rows.isEmpty() && rows.size() < limit && bytes < ActivityPage.BYTES_MAX;
                 next = latest(sources)) {
-            bytes += next.rows.element().size();
-            rows.add(next.rows.remove());
+            ActivityPage.Row row = next.rows.remove();
+            if (hidden == null || !hidden.includes(row)) {
+                bytes += row.size();
+                rows.add(row);
+            }
         }
         long before = sources.stream()
                 .mapToLong(source -> source.page.examined() + source.page.remaining())

@@ -10,9 +10,17 @@ import org.jspecify.annotations.Nullable;
  * @param to it ends with this one. The present means the {@link Moment} that is asked
  * @param query which entries. An author may also be the name of a principal
  * @param cursor that of the page before, or null. It replaces the period, and works on any member at any later time
+ * @param hideBookkeeping whether to leave out {@link Bookkeeping}
  */
 public record ActivityRequest(
         @Nullable ReadPoint from,
         ReadPoint to,
         ActivityQuery query,
-        @Nullable String cursor) {}
+        @Nullable String cursor,
+        boolean hideBookkeeping) {
+
+    /** A request that leaves nothing out. */
+    public ActivityRequest(@Nullable ReadPoint from, ReadPoint to, ActivityQuery query, @Nullable String cursor) {
+        this(from, to, query, cursor, false);
+    }
+}

@@ -12,12 +12,14 @@ import org.jspecify.annotations.Nullable;
  * @param names as in {@link DiffResult#names}
  * @param cursor where the next page begins; null if this is the last one
  * @param notes what was searched, and what could not be
+ * @param hidden how many entries of {@link Bookkeeping} the page has left out
  */
 public record ActivityResult(
         ActivityPage page,
         Map<String, String> names,
         @Nullable String cursor,
-        SearchNotes notes) {
+        SearchNotes notes,
+        long hidden) {
     /** The page as programs get it. */
     public Activity toActivity() {
         return new Activity(

@@ -80,6 +80,12 @@ public final class LogCommand extends BaseCommand {
     private String scope = "records";
 
     @Option(
+            names = "--bookkeeping",
+            description =
+                    "Also show what followers and relays write to keep their place. JSON, CSV and --table always do.")
+    private boolean bookkeeping;
+
+    @Option(
             names = "--limit",
             paramLabel = "N",
             description = "Stop after N entries; default: 50, and no limit for JSON and CSV.")
@@ -136,6 +142,7 @@ public final class LogCommand extends BaseCommand {
         long wanted = limit != null ? limit : format() == OutputFormat.TABLE ? LIMIT_FOR_PEOPLE : Long.MAX_VALUE;
         long found = 0;
         long examined = 0;
+        long hidden = 0;
         DiffTotals gaps = DiffTotals.NONE;
         String next = cursor;
         SearchNotes notes = new SearchNotes(List.of(), "", List.of());
@@ -147,7 +154,8 @@ public final class LogCommand extends BaseCommand {
                                 start == null ? null : start.point(),
                                 period.end().point(),
                                 rest,
-                                next),
+                                next,
+                                format() == OutputFormat.TABLE && only == null && !bookkeeping),
                         id -> true);
                 ActivityPage page = result.page();
                 for (ActivityPage.Row row : page.rows()) {
@@ -161,6 +169,7 @@ public final class LogCommand extends BaseCommand {
                 }
                 found += page.rows().size();
                 examined += page.examined();
+                hidden += result.hidden();
                 gaps = gaps.plus(page.gaps());
                 progress.showWithTimeLeft(examined, examined + page.remaining(), CountFormat.format(found) + " found");
             } while (next != null && found < wanted);
@@ -170,6 +179,11 @@ public final class LogCommand extends BaseCommand {
         }
         printer.end();
         resume = next;
+        if (hidden > 0) {
+            messages()
+                    .note("left out " + CountFormat.format(hidden, "entry")
+                            + " of followers and relays, which --bookkeeping shows");
+        }
         summarize(found, gaps, db.spansShards() ? "up to " : "");
         boolean empty = found == 0 && cursor == null;
         if (empty && notes.searched().isEmpty() && !query.authors().isEmpty()) {

@@ -14,6 +14,7 @@ import io.blockdb.db.TablePolicy;
 import io.blockdb.db.WriteBatch;
 import io.blockdb.service.ActivityRequest;
 import io.blockdb.service.ActivityResult;
+import io.blockdb.service.Bookkeeping;
 import io.blockdb.service.Consistency;
 import io.blockdb.service.DiffResult;
 import io.blockdb.service.Entry;
@@ -132,6 +133,56 @@ public abstract class ActivityContract extends OldQueueContract {
         assertEquals(
                 List.of("0k01", "0k10", "0k11", "1k01", "1k10", "1k11"),
                 found.stream().sorted().toList());
+    }
+
+    @Test
+    void onlyUntouchedBookkeepingIsLeftOut() throws IOException {
+        TableName position = TableName.of("shop_position");
+        TableName records = TableName.of("shop_transactions");
+        TableName ownerless = TableName.of("bank_transactions");
+        for (TableName table : List.of(position, records, ownerless)) {
+            store().define(new Operation.CreateTable(table, TablePolicy.VERSIONED, false), "");
+        }
+        ReadPoint from = ReadPoint.NOW.cut(read(ReadPoint.NOW).cut());
+        byte[] key = bytes(Bookkeeping.SOURCE_KEY);
+        byte[] first = Bookkeeping.tag(key, null, bytes("{\"n\":1}"));
+        write(new WriteBatch()
+                .put(position, key, first)
+                .put(records, key, first)
+                .put(ownerless, key, first));
+        write(new WriteBatch().put(position, key, Bookkeeping.tag(key, first, bytes("{\"n\":2}"))));
+        write(new WriteBatch()
+                .put(position, key, first)
+                .put(records, bytes("copy"), first)
+                .delete(records, key));
+        write(new WriteBatch().put(records, key, first).put(records, bytes("gap"), bytes("{}")));
+
+        for (ActivityQuery query :
+                List.of(ActivityQuery.all(), ActivityQuery.all().withoutValues().limit(1))) {
+            List<String> shown = new ArrayList<>();
+            long hidden = 0;
+            String cursor = null;
+            do {
+                ActivityResult result = read(ReadPoint.NOW)
+                        .activity(new ActivityRequest(from, ReadPoint.NOW, query, cursor, true), id -> true);
+                result.toActivity()
+                        .entries()
+                        .forEach(entry ->
+                                shown.add(entry.table() + " " + new String(entry.key(), UTF_8) + " " + entry.kind()));
+                hidden += result.hidden();
+                cursor = result.cursor();
+            } while (cursor != null);
+            assertEquals(
+                    List.of(
+                            "bank_transactions source added",
+                            "shop_position source changed",
+                            "shop_transactions copy added",
+                            "shop_transactions gap added",
+                            "shop_transactions source added",
+                            "shop_transactions source deleted"),
+                    shown.stream().sorted().toList());
+            assertEquals(3, hidden);
+        }
     }
 
     private List<ActivityEntry> activity(ActivityQuery query) throws IOException {

@@ -89,6 +89,7 @@ public final class DiffCalls {
                 .with("keys_only", query.keysOnly())
                 .with("limit", usualLength ? null : Math.min(query.limit(), PagedQuery.PAGE_MAX))
                 .with("cursor", asked.cursor())
+                .with("hide_bookkeeping", asked.hideBookkeeping() ? true : null)
                 .reading(answer -> new DiffCalls().activityResult(answer, asked.cursor()));
     }
 
@@ -115,7 +116,8 @@ public final class DiffCalls {
                         rows, answer.count("examined"), answer.count("remaining"), answer.number("reached", -1), gaps),
                 names,
                 next,
-                notes(answer));
+                notes(answer),
+                answer.number("hidden", 0));
     }
 
     private static SearchNotes notes(ResponseFields answer) throws IOException {

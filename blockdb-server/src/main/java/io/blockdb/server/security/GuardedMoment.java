@@ -226,11 +226,16 @@ record GuardedMoment(Moment moment, Caller caller, AccessGuard guard) implements
             tables.forEach(table -> guard.logRead("activity", table, KeyRange.all()));
         }
         ActivityResult result = moment.activity(
-                new ActivityRequest(request.from(), request.to(), query.within(tables, readable), request.cursor()),
+                new ActivityRequest(
+                        request.from(),
+                        request.to(),
+                        query.within(tables, readable),
+                        request.cursor(),
+                        request.hideBookkeeping()),
                 named.and(id -> mayName(caller, id)));
         ActivityPage page = caller.mayRead(ReceiptRights.ERASURES) ? result.page() : withoutReasons(result.page());
         return new ActivityResult(
-                page, result.names(), result.cursor(), result.notes().with(warnings));
+                page, result.names(), result.cursor(), result.notes().with(warnings), result.hidden());
     }
 
     /** @param warnings takes a sentence if the scope is narrowed */

@@ -339,6 +339,11 @@ final class RemoteMoment implements Moment {
         try {
             return execute(DiffCalls.activity(request, end, false));
         } catch (IllegalArgumentException e) {
+            if (request.hideBookkeeping() && String.valueOf(e.getMessage()).contains("hide_bookkeeping")) {
+                // A server of 0.4.0 does not know this parameter.
+                return activity(
+                        new ActivityRequest(request.from(), request.to(), request.query(), request.cursor()), named);
+            }
             return execute(DiffCalls.activity(request, end, true));
         }
     }

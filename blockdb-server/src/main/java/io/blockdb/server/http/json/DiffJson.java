@@ -102,6 +102,9 @@ public record DiffJson(JsonGenerator json, Map<String, String> names, JsonByteEn
         json.writeEndArray();
         json.writeNumberField("examined", page.examined());
         json.writeNumberField("remaining", page.remaining());
+        if (result.hidden() > 0) {
+            json.writeNumberField("hidden", result.hidden());
+        }
         json.writeObjectField("reached", result.cursor() == null ? null : page.reached());
         if (!query.where().isBlank()) {
             json.writeNumberField("compared", page.gaps().compared());

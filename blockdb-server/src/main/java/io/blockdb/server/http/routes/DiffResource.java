@@ -49,7 +49,8 @@ record DiffResource(LedgerResolver targets, SnapshotRead reading) {
                 ctx.queryParam("from") == null ? null : SnapshotRead.point(ctx, "from", target, false),
                 SnapshotRead.point(ctx, "to", target, false),
                 scope == null ? query : query.scope(FindResource.read("scope", scope, ActivityQuery.Scope::parse)),
-                ctx.queryParam("cursor"));
+                ctx.queryParam("cursor"),
+                HttpArguments.flag(ctx, "hide_bookkeeping"));
         reading.at(ctx, target, SnapshotRead.current(ctx), now -> {
             RequestMemory.of(ctx).awaitTurn();
             ActivityResult found = now.activity(request, id -> true);
@@ -57,7 +58,7 @@ record DiffResource(LedgerResolver targets, SnapshotRead reading) {
             List<String> warnings =
                     tables != null && found.page().rows().isEmpty() ? unknownTable(now, tables.get(0)) : List.of();
             ActivityResult result = new ActivityResult(
-                    found.page(), found.names(), found.cursor(), found.notes().with(warnings));
+                    found.page(), found.names(), found.cursor(), found.notes().with(warnings), found.hidden());
             HttpReplies.large(
                     ctx,
                     json -> new DiffJson(json, result.names(), HttpArguments.encoding(ctx))

@@ -72,6 +72,8 @@ export class ActivityList {
   /** How many entries of the period the server has passed, and how many are left. */
   examined = 0;
   remaining = 0;
+  /** How many entries of bookkeeping it has left out. */
+  hidden = 0;
   gaps = new Gaps();
   /** @type {import("./change-search.js").Notes} */
   notes = { searched: "", warnings: [] };
@@ -126,6 +128,7 @@ export class ActivityList {
     this.more = cursor !== undefined;
     this.examined += answer.count("examined");
     this.remaining = answer.count("remaining");
+    this.hidden += answer.countIfAny("hidden") ?? 0;
   }
 
   /** The rows and all that follow them, as the server lists them. */

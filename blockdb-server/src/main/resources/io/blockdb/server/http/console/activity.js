@@ -5,7 +5,7 @@ import { changeTotals, csvButton } from "./change-export.js";
 import { changeSearch, emptyView, kindIn, questionOf, warningsView } from "./change-search.js";
 import { evidenceButton, evidenceOfTablesButton } from "./evidence.js";
 import { html, nothing } from "./lit/lit-html.js";
-import { recordAddress } from "./page.js";
+import { address, recordAddress } from "./page.js";
 import { heading, notice, selectField, stored, time } from "./parts.js";
 import { queryOf, searchOf } from "./query.js";
 import { byAuthor, tablesOf } from "./revisions.js";
@@ -32,6 +32,12 @@ const ruleView = ({ change, step, check }) => html`<li class="rule">
   <div class="row">${check.sign()}<p class="soft">Rights and rules</p></div>
   <ol><li><p>${byAuthor(step)} ${time(step.timestamp)}</p><p>${stored(change.description ?? "", 2000)}</p></li></ol>
 </li>`;
+
+/** @type {(params: URLSearchParams, count: number) => unknown} */
+const hiddenView = (params, count) => html`<p class="soft">
+  The list leaves out ${counted(count, "entry", "entries")} that followers and relays wrote to keep their place.
+  <a href=${address("activity", new URLSearchParams([...params, ["bookkeeping", "shown"]]))}>Show bookkeeping</a>
+</p>`;
 
 /**
  * Goes on searching until the page is full, and returns the view of the progress. One button stops and continues, so it keeps
@@ -91,7 +97,8 @@ function evidenceOf(page, list, names) {
 async function openList(page) {
   const kind = kindIn(page.params);
   const scope = kind === "rules" ? "admin" : kind === "" && page.user.audits ? "all" : undefined;
-  const list = new ActivityList(page, { ...activityQuestion(page.params), scope });
+  const hideBookkeeping = !page.params.get("table") && !page.params.has("bookkeeping");
+  const list = new ActivityList(page, { ...activityQuestion(page.params), scope, hideBookkeeping });
   await list.advance();
   return list;
 }
@@ -132,6 +139,7 @@ export async function open(page) {
         <div>
           <h2 id="count" aria-live="polite">${counted(list.rows.length, "entry", "entries")}${list.more ? " so far" : ""}</h2>
           <p class="soft">Nothing proves that this list is complete. A key leads to its history, and a mark to its receipt. ${hint}</p>
+          ${list.hidden > 0 ? hiddenView(params, list.hidden) : nothing}
         </div>
         ${list.rows.length > 0 ? csvButton(page, list.all, "activity") : nothing}
       </div>

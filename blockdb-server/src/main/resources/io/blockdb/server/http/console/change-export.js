@@ -22,7 +22,7 @@ import { counted, digits, explained, grouped, textOf } from "./text.js";
  *   description?: string}} Change only an entry of the activity has a `sequence`, and only one of rights or rules a `description`
  * @typedef {Partial<ReturnType<typeof import("./change-search.js").questionOf>>
  *   & Pick<import("./client/index.js").ActivityOptions, "reference" | "keyContains" | "scope">
- *   & {cursor?: string, keysOnly?: boolean, pageSize?: number, onGaps?: import("./search.js").Gaps["note"]}} Question
+ *   & {cursor?: string, keysOnly?: boolean, hideBookkeeping?: boolean, pageSize?: number, onGaps?: import("./search.js").Gaps["note"]}} Question
  * @typedef {import("./page.js").Page} Page
  */
 
@@ -40,13 +40,14 @@ const EXCEL_CELL_MAX = 32_767;
 export async function fetchChanges(
   { db, signal },
   route,
-  { prefix, onGaps, kinds, keysOnly, changedField, keyContains, pageSize = 1000, ...others },
+  { prefix, onGaps, kinds, keysOnly, changedField, keyContains, hideBookkeeping, pageSize = 1000, ...others },
 ) {
   const asked = { ...others, kind: kinds?.join(), keys_only: keysOnly, limit: pageSize, encoding: "base64" };
   const query = {
     ...asked,
     changed_field: changedField,
     key_contains: keyContains,
+    hide_bookkeeping: hideBookkeeping || undefined,
     prefix: prefix && new TextEncoder().encode(prefix),
   };
   const answer = new Fields(await db.request(route, { query, signal, timeout: SEARCH_TIMEOUT }));

@@ -86,7 +86,8 @@ export class Latest {
   async #read() {
     const page = this.#page;
     const known = new Map(this.#shown?.map((row) => [placeOf(row.change), row]));
-    const { changes } = await fetchChanges(page, "activity", { keysOnly: true, pageSize: SHOWN });
+    const question = { keysOnly: true, hideBookkeeping: true, pageSize: SHOWN };
+    const { changes } = await fetchChanges(page, "activity", question);
     this.#shown = await Promise.all(changes.map((one) => known.get(placeOf(one)) ?? activityRow(page, one, false)));
   }
 

@@ -26,6 +26,7 @@
     <module>blockdb-raft</module>
     <module>blockdb-server</module>
     <module>blockdb-client</module>
+    <module>blockdb-postgres</module>
     <module>blockdb-cli</module>
   </modules>
 
@@ -148,6 +149,11 @@
       <dependency>
         <groupId>io.blockdb</groupId>
         <artifactId>blockdb-client</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.blockdb</groupId>
+        <artifactId>blockdb-postgres</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -76,8 +76,8 @@
       <scope>runtime</scope>
     </dependency>
     <dependency>
-      <groupId>org.postgresql</groupId>
-      <artifactId>postgresql</artifactId>
+      <groupId>io.blockdb</groupId>
+      <artifactId>blockdb-postgres</artifactId>
     </dependency>
     <dependency>
       <groupId>org.bouncycastle</groupId>

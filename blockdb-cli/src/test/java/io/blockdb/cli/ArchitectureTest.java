@@ -29,11 +29,11 @@ class ArchitectureTest {
 
     /** The packages, lowest first. Those of one layer do not know one another. */
     private static final List<List<String>> LAYERS = List.of(
-            List.of(".output", ".postgres", ".follow.columns"),
-            List.of(".backend", ".follow.authors"),
-            List.of(".backend.remote", ".follow.history"),
+            List.of(".output"),
+            List.of(".backend"),
+            List.of(".backend.remote"),
             List.of(".options"),
-            List.of(".check", ".follow", ".definitions"),
+            List.of(".check", ".postgres", ".definitions"),
             List.of(".prove", ".audit", ".verify"),
             List.of(".trust"),
             List.of(
@@ -47,6 +47,7 @@ class ArchitectureTest {
                     ".demo",
                     ".doctor",
                     ".init",
+                    ".follow",
                     ".mirror"),
             List.of(""));
 
@@ -78,9 +79,9 @@ class ArchitectureTest {
                 "io.blockdb.client.trust",
                 "io.blockdb.proof.evidence",
                 "io.blockdb.proof.keys",
+                "io.blockdb.postgres..",
                 "picocli..",
                 "org.jline..",
-                "org.postgresql..",
                 "org.bouncycastle..",
                 "com.fasterxml.jackson.core..",
                 "org.jspecify.annotations..",
@@ -89,7 +90,7 @@ class ArchitectureTest {
         classes()
                 .should()
                 .onlyDependOnClassesThat(DescribedPredicate.describe(
-                        "belong to the engine's public classes, the JDK, picocli, JLine, pgjdbc, Bouncy Castle or Jackson's core",
+                        "belong to the engine's public classes, the JDK, picocli, JLine, Bouncy Castle or Jackson's core",
                         type -> type.getBaseComponentType().isPrimitive()
                                 || allowed.test(type.getBaseComponentType())
                                 || type.getFullName().equals("io.blockdb.ledger.DiskFullException")

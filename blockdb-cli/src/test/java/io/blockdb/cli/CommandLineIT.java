@@ -242,6 +242,7 @@ final class CommandLineIT {
                 " org.postgresql.",
                 " io.blockdb.cli.follow.",
                 " io.blockdb.cli.mirror.",
+                " io.blockdb.postgres.",
                 " io.blockdb.cli.entries.ScanCommand",
                 " io.blockdb.cli.options.RemoteDatabaseProvider",
                 " io.blockdb.cli.backend.remote.",

@@ -3,23 +3,35 @@ package io.blockdb.cli.follow;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.base.TableName;
-import io.blockdb.cli.backend.remote.RemoteDatabase;
-import io.blockdb.cli.follow.columns.Selection;
-import io.blockdb.cli.follow.history.TransactionReport;
 import io.blockdb.cli.options.RemoteDatabaseProvider;
 import io.blockdb.cli.options.SentenceCommand;
 import io.blockdb.cli.options.UnknownTable;
+import io.blockdb.cli.output.Cancellation;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
-import io.blockdb.cli.postgres.PostgresUrl;
-import io.blockdb.cli.postgres.SqlSession;
+import io.blockdb.cli.postgres.RemoteLedgerServer;
+import io.blockdb.cli.postgres.TerminalReporter;
 import io.blockdb.client.wire.JsonTree;
+import io.blockdb.postgres.LedgerServer;
+import io.blockdb.postgres.check.CheckReport;
+import io.blockdb.postgres.check.FollowCheck;
+import io.blockdb.postgres.check.FollowStatus;
+import io.blockdb.postgres.columns.Selection;
+import io.blockdb.postgres.follow.FollowRemoval;
+import io.blockdb.postgres.follow.Follower;
+import io.blockdb.postgres.progress.FollowProgress;
+import io.blockdb.postgres.source.FollowException;
+import io.blockdb.postgres.source.FollowerName;
+import io.blockdb.postgres.source.Source;
+import io.blockdb.postgres.sql.PostgresUrl;
+import io.blockdb.postgres.sql.SqlSession;
 import io.blockdb.text.CountFormat;
 import io.blockdb.text.Text;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.util.concurrent.CancellationException;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -118,7 +130,7 @@ public final class FollowCommand extends SentenceCommand {
                 if (json) {
                     print(report::writeJson);
                 } else {
-                    report.print(out());
+                    TerminalReporter.print(report, out());
                 }
                 return report.passed() ? ExitCode.DONE : ExitCode.NO;
             }
@@ -130,7 +142,10 @@ public final class FollowCommand extends SentenceCommand {
             }
             return ExitCode.DONE;
         } catch (FollowException e) {
-            return e.report(messages());
+            print(e);
+            return e.isRefusal() ? ExitCode.USAGE : ExitCode.NO;
+        } catch (CancellationException interrupted) {
+            throw new Cancellation.CancelledException();
         } catch (SQLException e) {
             String advice = "53400".equals(e.getSQLState())
                     ? ". Raise max_replication_slots: a follower needs two, and a check two more"
@@ -160,9 +175,9 @@ public final class FollowCommand extends SentenceCommand {
             if (json) {
                 print(found::writeJson);
             } else {
-                found.print(out());
+                TerminalReporter.print(found, out());
             }
-            return found.isInOrder() ? ExitCode.DONE : ExitCode.NO;
+            return found.passed() ? ExitCode.DONE : ExitCode.NO;
         }
     }
 
@@ -214,13 +229,27 @@ public final class FollowCommand extends SentenceCommand {
         out().line(new String(JsonTree.write(fields), UTF_8));
     }
 
-    private RemoteDatabase server() throws IOException {
-        return RemoteDatabaseProvider.required(root(), "follow");
+    /** Prints the message, and each statement on a line of its own. */
+    private void print(FollowException failure) {
+        messages().error(failure.getMessage() + (failure.statements().isEmpty() ? "" : ":"));
+        for (String statement : failure.statements()) {
+            messages().line("  " + Text.printable(statement));
+        }
+        for (Throwable other : failure.getSuppressed()) {
+            if (other instanceof FollowException further) {
+                print(further);
+            }
+        }
+    }
+
+    private LedgerServer server() throws IOException {
+        return new RemoteLedgerServer(RemoteDatabaseProvider.required(root(), "follow"));
     }
 
     private String follow(PostgresUrl url, @Nullable FollowerName chosen, Selection selection)
             throws IOException, SQLException {
-        try (FollowProgress progress = new FollowProgress(session(), "Following", metricsFile)) {
+        try (TerminalReporter reporter = new TerminalReporter(session(), "Following");
+                FollowProgress progress = new FollowProgress(reporter, metricsFile)) {
             new Follower(server(), selection, once, repair, progress).run(url, chosen);
             return "Recorded " + CountFormat.format(progress.written(), "change");
         }
@@ -228,7 +257,8 @@ public final class FollowCommand extends SentenceCommand {
 
     private CheckReport check(PostgresUrl url, @Nullable FollowerName chosen, Selection selection)
             throws IOException, SQLException {
-        try (FollowProgress progress = new FollowProgress(session(), "Checking", null);
+        try (TerminalReporter reporter = new TerminalReporter(session(), "Checking");
+                FollowProgress progress = new FollowProgress(reporter, null);
                 Source source = new Source(url, chosen)) {
             return new FollowCheck(source, server(), selection.secret(), progress)
                     .run(selection.named().keySet());
@@ -237,7 +267,8 @@ public final class FollowCommand extends SentenceCommand {
 
     private String remove(PostgresUrl url, @Nullable FollowerName chosen, Selection selection)
             throws IOException, SQLException {
-        try (FollowProgress progress = new FollowProgress(session(), "Removing", null);
+        try (TerminalReporter reporter = new TerminalReporter(session(), "Removing");
+                FollowProgress progress = new FollowProgress(reporter, null);
                 Source source = new Source(url, chosen)) {
             return new FollowRemoval(source, server(), selection.secret(), progress)
                     .run(selection.named().keySet(), selection.schemas());

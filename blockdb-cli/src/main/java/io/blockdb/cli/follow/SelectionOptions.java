@@ -1,8 +1,9 @@
 package io.blockdb.cli.follow;
 
 import io.blockdb.base.TableName;
-import io.blockdb.cli.follow.columns.HashSecret;
-import io.blockdb.cli.follow.columns.Selection;
+import io.blockdb.postgres.columns.HashSecret;
+import io.blockdb.postgres.columns.Selection;
+import io.blockdb.postgres.source.SourceCatalog;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,8 +1,8 @@
 package io.blockdb.cli.options;
 
 import io.blockdb.cli.backend.Database;
-import io.blockdb.cli.follow.history.SourceTime;
 import io.blockdb.client.AsOf;
+import io.blockdb.postgres.history.SourceTime;
 import io.blockdb.service.Cut;
 import io.blockdb.service.Moment;
 import io.blockdb.service.ReadPoint;

@@ -1,6 +1,6 @@
 package io.blockdb.cli.options;
 
-import io.blockdb.cli.follow.history.SourceTime;
+import io.blockdb.postgres.history.SourceTime;
 import io.blockdb.service.Cut;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
@@ -31,7 +31,8 @@ public final class SourceTimeResolver {
     }
 
     private static AtOption resolve(SourceTime time, RootCommand root) throws IOException {
-        Cut cut = root.database().reading(db -> time.resolve(db, root.session().messages()));
+        Cut cut = root.database()
+                .reading(db -> time.resolve(db.store(), root.session().messages()::warning));
         return new AtOption(false, cut.height(0), cut.hasShards() ? cut : null, false);
     }
 }

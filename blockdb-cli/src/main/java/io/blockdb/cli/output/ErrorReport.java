@@ -6,15 +6,13 @@ import io.blockdb.db.DatabaseInUseException;
 import io.blockdb.db.RefusedException;
 import io.blockdb.service.ErrorCode;
 import io.blockdb.service.NoSuchMomentException;
+import io.blockdb.text.FileFailure;
 import io.blockdb.text.Text;
 import java.io.EOFException;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
-import java.nio.file.NoSuchFileException;
-import java.nio.file.NotDirectoryException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -120,17 +118,7 @@ public record ErrorReport(int code, String message, boolean bare) {
                     + "m, and run the command again";
         }
         if (thrown instanceof FileSystemException file && file.getReason() == null) {
-            String name = file.getFile();
-            if (thrown instanceof NoSuchFileException) {
-                return "no such file or directory: " + name;
-            }
-            if (thrown instanceof AccessDeniedException) {
-                return "permission denied: " + name;
-            }
-            if (thrown instanceof NotDirectoryException) {
-                return "not a directory: " + name;
-            }
-            return thrown.getClass().getSimpleName() + ": " + name;
+            return FileFailure.text(file);
         }
         if (thrown instanceof CallException call && call.problem() != null) {
             String token =

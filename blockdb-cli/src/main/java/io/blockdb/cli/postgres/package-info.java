@@ -1,4 +1,4 @@
-/** Connections to PostgreSQL, for {@code mirror} and {@code follow}. */
+/** Gives {@code io.blockdb.postgres} the server and the terminal of a command. */
 @NullMarked
 package io.blockdb.cli.postgres;
 

@@ -9,7 +9,7 @@ import io.blockdb.client.wire.EventParser;
 import io.blockdb.client.wire.GrowingPause;
 import io.blockdb.client.wire.HttpSocket;
 import io.blockdb.client.wire.ServerEvent;
-import java.io.Closeable;
+import io.blockdb.postgres.LedgerServer;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.ByteBuffer;
@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A separate thread reads, so that the caller can stop waiting. Threading: one thread at a time.
  */
-public final class RemoteWatch implements Closeable {
+public final class RemoteWatch implements LedgerServer.Watch {
     /** A server sends a heartbeat regularly. After this time without one, the connection is considered lost. */
     private static final int SILENCE_MILLIS = 60_000;
 
@@ -119,6 +119,7 @@ public final class RemoteWatch implements Closeable {
     }
 
     /** As {@link #next}, but returns null after an event without an entry, or if nothing arrives for a moment. */
+    @Override
     public EntryCalls.@Nullable WatchedEntry poll(Consumer<String> lost) throws IOException {
         Stream current = stream;
         if (current == null) {
@@ -137,12 +138,12 @@ public final class RemoteWatch implements Closeable {
         return came instanceof ServerEvent event ? take(event, lost) : null;
     }
 
-    /** The id of the last event; null before the first. */
+    @Override
     public @Nullable String lastEventId() {
         return lastId;
     }
 
-    /** Whether it has a connection that is not known to be broken. */
+    @Override
     public boolean isConnected() {
         return stream != null;
     }

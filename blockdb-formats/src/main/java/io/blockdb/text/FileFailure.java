@@ -1,0 +1,29 @@
+package io.blockdb.text;
+
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileSystemException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.NotDirectoryException;
+import java.util.Objects;
+
+/** Puts a failed file operation into words. For the usual failures, the message of the JDK has only the name of the file. */
+public final class FileFailure {
+    private FileFailure() {}
+
+    public static String text(Exception thrown) {
+        if (thrown instanceof FileSystemException file && file.getReason() == null) {
+            String name = file.getFile();
+            if (thrown instanceof NoSuchFileException) {
+                return "no such file or directory: " + name;
+            }
+            if (thrown instanceof AccessDeniedException) {
+                return "permission denied: " + name;
+            }
+            if (thrown instanceof NotDirectoryException) {
+                return "not a directory: " + name;
+            }
+            return thrown.getClass().getSimpleName() + ": " + name;
+        }
+        return Objects.requireNonNullElse(thrown.getMessage(), thrown.toString());
+    }
+}

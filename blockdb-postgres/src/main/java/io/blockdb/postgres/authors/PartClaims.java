@@ -1,0 +1,123 @@
+package io.blockdb.postgres.authors;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import io.blockdb.base.TableName;
+import io.blockdb.client.wire.JsonTree;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.StringJoiner;
+
+/**
+ * The messages of the part that is being built, and in a transaction of several users the rows of each.
+ *
+ * <p>A change belongs to the user who was named last before it. If the application seems to name its users late, the change is
+ * listed under the next one too, because the log does not say which of them is meant.
+ *
+ * <p>Threading: one thread at a time.
+ */
+public final class PartClaims {
+
+    private static final String UNKNOWN = "";
+
+    /** A record may have only half the bytes of a batch. This factor keeps it below that. */
+    private static final int WEIGHT_OF_BYTE = 3;
+
+    private static final int WEIGHT_OF_OBJECTS = 64;
+
+    private final TransactionAuthor author;
+    private final Set<String> messages = new LinkedHashSet<>();
+    private final Map<String, Set<Row>> rowsByUser = new LinkedHashMap<>();
+    private final Set<Row> awaitingName = new LinkedHashSet<>();
+    private String user = UNKNOWN;
+    private String context = "";
+    private int weight;
+
+    private record Row(TableName table, String key) {}
+
+    public PartClaims(TransactionAuthor author) {
+        this.author = author;
+    }
+
+    /** Lets a claim apply to the next changes. */
+    public void name(Claim claim) {
+        String named = claim.user();
+        if (named != null) {
+            user = named;
+            awaitingName.forEach(row -> rowsOf(user).add(row));
+            awaitingName.clear();
+        }
+    }
+
+    /** Keeps the JSON of a message. */
+    public void keep(String message) {
+        context = message;
+        weight += messages.add(message) ? weightOf(message) : 0;
+    }
+
+    /** @param keyWeight at least twice the bytes of the key in JSON */
+    public void changed(TableName table, String key, int keyWeight) {
+        if (author.hasSeveralUsers()) {
+            Row row = new Row(table, key);
+            int more = keyWeight + WEIGHT_OF_BYTE * table.toString().getBytes(UTF_8).length;
+            weight += rowsOf(user).add(row) ? more : 0;
+            weight += author.mayNameUsersLate() && awaitingName.add(row) ? more : 0;
+        }
+    }
+
+    private Set<Row> rowsOf(String name) {
+        weight += rowsByUser.containsKey(name) ? 0 : weightOf(name);
+        return rowsByUser.computeIfAbsent(name, unused -> new LinkedHashSet<>());
+    }
+
+    private static int weightOf(String text) {
+        return WEIGHT_OF_OBJECTS + WEIGHT_OF_BYTE * text.getBytes(UTF_8).length;
+    }
+
+    /** What they take of the part. */
+    public int weight() {
+        return weight;
+    }
+
+    /** Ends the part, and returns the JSON of its record's fields. The last message and user still hold in the next one. */
+    public Map<String, String> endPart() {
+        awaitingName.forEach(row -> rowsOf(UNKNOWN).add(row));
+        Map<String, String> fields = new HashMap<>();
+        if (!context.isEmpty()) {
+            fields.put("context", context);
+        }
+        if (messages.size() > 1) {
+            fields.put("messages", "[" + String.join(",", messages) + "]");
+        }
+        if (author.hasSeveralUsers()) {
+            StringJoiner users = new StringJoiner(",", "[", "]");
+            rowsByUser.forEach((name, rows) ->
+                    users.add(new String(JsonTree.write(json -> write(json, name, rows)), UTF_8)));
+            fields.put("users", users.toString());
+        }
+        messages.clear();
+        rowsByUser.clear();
+        awaitingName.clear();
+        weight = 0;
+        return fields;
+    }
+
+    private static void write(JsonGenerator json, String name, Set<Row> rows) throws IOException {
+        Map<TableName, Set<String>> tables = new LinkedHashMap<>();
+        rows.forEach(row -> tables.computeIfAbsent(row.table(), unused -> new LinkedHashSet<>())
+                .add(row.key()));
+        json.writeStringField("user", name.equals(UNKNOWN) ? null : name);
+        json.writeObjectFieldStart("rows");
+        for (Map.Entry<TableName, Set<String>> table : tables.entrySet()) {
+            json.writeFieldName(table.getKey().toString());
+            json.writeArray(
+                    table.getValue().toArray(String[]::new), 0, table.getValue().size());
+        }
+        json.writeEndObject();
+    }
+}

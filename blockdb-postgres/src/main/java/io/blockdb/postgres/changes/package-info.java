@@ -1,0 +1,8 @@
+/**
+ * Turns the messages of the log into parts for the ledger ({@code TransactionAssembler}). {@code StampWatcher} notices
+ * migrations first, and {@code RowJudge} decides which changes get a mark.
+ */
+@NullMarked
+package io.blockdb.postgres.changes;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,295 @@
+package io.blockdb.postgres.columns;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import io.blockdb.client.wire.JsonTree;
+import io.blockdb.client.wire.ResponseFields;
+import io.blockdb.text.UsageException;
+import java.io.IOException;
+import java.util.BitSet;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Which columns of a table the ledger gets, and whether its keys are hashed. It is stored with the table's state, so a start
+ * without options leaks nothing.
+ *
+ * <p>A column is known by its name and by its number, and either one excludes it. The number follows a rename. The name
+ * catches a column that is dropped and added again. Numbers hold only within one table: {@link ColumnBinding} carries a choice
+ * over to a restored or rebuilt one.
+ *
+ * @param revision rises whenever an operator changes the choice
+ * @param excluded the columns that are left out
+ * @param listed the columns of {@code --columns}. If it has names, all other columns are left out too
+ * @param secretId identifies the secret that hashes the keys; empty if they are plain
+ * @param settledNumbers the columns at some time before every change that the follower has yet to read
+ */
+public record ColumnChoice(
+        long revision, Columns excluded, Columns listed, String secretId, Set<Integer> settledNumbers) {
+
+    public static final ColumnChoice ALL = new ColumnChoice(0, Columns.NONE, Columns.NONE, "", Set.of());
+
+    /** Some columns, by name and by number. */
+    public record Columns(Set<String> names, Set<Integer> numbers) {
+
+        static final Columns NONE = new Columns(Set.of(), Set.of());
+
+        boolean has(int number, String name) {
+            return (number != SourceColumn.NO_NUMBER && numbers.contains(number)) || names.contains(name);
+        }
+
+        Columns plus(List<SourceColumn> columns, Predicate<SourceColumn> wanted) {
+            Set<String> moreNames = new TreeSet<>(names);
+            Set<Integer> moreNumbers = new TreeSet<>(numbers);
+            for (SourceColumn column : columns) {
+                if (wanted.test(column)) {
+                    moreNames.add(column.name());
+                    moreNumbers.add(column.number());
+                }
+            }
+            return new Columns(moreNames, moreNumbers);
+        }
+
+        Columns upTo(int lastNumber) {
+            return new Columns(names, new TreeSet<>(numbers).headSet(lastNumber, true));
+        }
+
+        Columns minus(List<SourceColumn> columns) {
+            Set<String> fewerNames = new TreeSet<>(names);
+            Set<Integer> fewerNumbers = new TreeSet<>(numbers);
+            for (SourceColumn column : columns) {
+                fewerNames.remove(column.name());
+                fewerNumbers.remove(column.number());
+            }
+            return new Columns(fewerNames, fewerNumbers);
+        }
+    }
+
+    /** Whether no operator has chosen anything. */
+    public boolean isAll() {
+        return revision == 0;
+    }
+
+    public boolean hashesKeys() {
+        return !secretId.isEmpty();
+    }
+
+    /** Whether both have the same decisions of the operator. If not, the records must be compared. */
+    public boolean hidesSameAs(ColumnChoice other) {
+        return revision == other.revision;
+    }
+
+    public boolean hides(SourceColumn column) {
+        return hides(column.number(), column.name());
+    }
+
+    private boolean hides(int number, String name) {
+        return excluded.has(number, name) || (!listed.names().isEmpty() && !listed.has(number, name));
+    }
+
+    /** Remembers the present names and numbers of the chosen columns. */
+    public ColumnChoice learn(List<SourceColumn> columns) {
+        // The listed names stay as the operator gave them, so that the same option is recognised at the next start.
+        Columns found = listed.plus(columns, column -> listed.names().contains(column.name()));
+        return new ColumnChoice(
+                revision,
+                excluded.plus(columns, column -> excluded.has(column.number(), column.name())),
+                found,
+                secretId,
+                settledNumbers);
+    }
+
+    /** Says that no change is left to read from before the table had these columns. */
+    public ColumnChoice settled(List<SourceColumn> columns) {
+        return isAll() ? this : new ColumnChoice(revision, excluded, listed, secretId, numbers(columns));
+    }
+
+    /** Forgets the numbers that the table has not given out yet. They would apply to whichever columns are added next. */
+    public ColumnChoice upTo(int lastNumber) {
+        return new ColumnChoice(revision, excluded.upTo(lastNumber), listed.upTo(lastNumber), secretId, settledNumbers);
+    }
+
+    /** Says how the recorded columns differ from the list by more than renames; null if they do not. */
+    public @Nullable String differenceFromList(List<SourceColumn> columns) {
+        long found = columns.stream()
+                .filter(column -> !hides(column) || listed.names().contains(column.name()))
+                .count();
+        boolean surplus = found > listed.names().size();
+        List<String> unnamed = columns.stream()
+                .filter(column -> hides(column) != surplus)
+                .map(SourceColumn::name)
+                .filter(name ->
+                        !listed.names().contains(name) && !excluded.names().contains(name))
+                .toList();
+        if (listed.names().isEmpty() || found == listed.names().size() || unnamed.isEmpty()) {
+            return null;
+        }
+        return "--columns names " + listed.names()
+                + (surplus
+                        ? ", but the ledger also gets " + unnamed
+                        : ", but the table lacks some of them, and the ledger does not get " + unnamed);
+    }
+
+    /** Also leaves out the columns with these names. */
+    ColumnChoice excluding(Collection<String> names, List<SourceColumn> columns) {
+        Columns more = excluded.plus(columns, column -> names.contains(column.name()));
+        return excluded.names().containsAll(names)
+                ? this
+                : new ColumnChoice(revision + 1, more, listed, secretId, settledNumbers);
+    }
+
+    /** Leaves out all but these columns. Only a name that is new in the list ends an exclusion. */
+    ColumnChoice listing(Set<String> names, List<SourceColumn> columns) {
+        if (names.equals(listed.names())) {
+            return this;
+        }
+        List<SourceColumn> added = columns.stream()
+                .filter(column ->
+                        names.contains(column.name()) && !listed.names().contains(column.name()))
+                .toList();
+        return new ColumnChoice(
+                revision + 1,
+                // No rename may turn one of the others into a listed column.
+                excluded.minus(added).plus(columns, column -> !names.contains(column.name())),
+                Columns.NONE.plus(columns, column -> names.contains(column.name())),
+                secretId,
+                settledNumbers);
+    }
+
+    ColumnChoice hashing(HashSecret secret) {
+        return new ColumnChoice(revision + 1, excluded, listed, secret.id(), settledNumbers);
+    }
+
+    /**
+     * Throws unless the keys are plain, or this is their secret. Another one would give every row a second record.
+     *
+     * @param table for the message
+     */
+    public void requireSecret(HashSecret secret, Object table) {
+        if (hashesKeys() && !secretId.equals(secret.id())) {
+            throw new UsageException("the keys of " + table + " are hashed with the secret " + secretId + ", but "
+                    + (secret == HashSecret.NONE ? "the command names none" : "--secret-file has " + secret.id())
+                    + ". Give --secret-file with the file of the first copy");
+        }
+    }
+
+    /** The filter for rows that a query has read. */
+    public ColumnFilter forRows(List<SourceColumn> columns, List<String> keyColumns, HashSecret secret) {
+        BitSet hidden = new BitSet();
+        for (int i = 0; i < columns.size(); i++) {
+            hidden.set(i, hides(columns.get(i)));
+        }
+        return filter(columns.stream().map(SourceColumn::name).toList(), hidden, new BitSet(), keyColumns, secret);
+    }
+
+    /**
+     * The filter for rows of the log. The log gives only names, and these may be from between two renames that nobody saw. So
+     * it works out which numbers each position can have, and shows a position only if none of them is hidden.
+     *
+     * @param stamp the columns at a time after the rows. For a dropped table, the last ones that are known
+     * @param lastNumber the highest number that was given out by then; -1 for a dropped table
+     * @param names the columns of the rows
+     */
+    public ColumnFilter forLog(
+            List<SourceColumn> stamp, int lastNumber, List<String> names, List<String> keyColumns, HashSecret secret) {
+        if (isAll()) {
+            return ColumnFilter.NONE;
+        }
+        Set<Integer> survivors = numbers(stamp);
+        int last = lastNumber;
+        if (lastNumber < 0) {
+            // Nobody saw the table's end. If the names still agree, we trust them. Otherwise only the key has survived.
+            last = Stream.concat(survivors.stream(), settledNumbers.stream()).reduce(0, Math::max) + names.size();
+            List<String> known = stamp.stream().map(SourceColumn::name).toList();
+            if (Collections.indexOfSubList(names, known) != 0) {
+                survivors = numbers(stamp.stream()
+                        .filter(column -> keyColumns.contains(column.name()))
+                        .toList());
+            }
+        }
+        ColumnPositions positions = new ColumnPositions(settledNumbers, survivors, last, names.size());
+        BitSet hidden = new BitSet();
+        BitSet shown = new BitSet();
+        for (int number = 1; number <= last; number++) {
+            for (int position : positions.of(number)) {
+                (hides(number, names.get(position)) ? hidden : shown).set(position);
+            }
+        }
+        // A position without any number contradicts the catalog, so it is not shown either.
+        BitSet obscured = new BitSet();
+        for (int i = 0; i < names.size(); i++) {
+            obscured.set(i, hidden.get(i) == shown.get(i));
+        }
+        hidden.andNot(shown);
+        return filter(names, hidden, obscured, keyColumns, secret);
+    }
+
+    private ColumnFilter filter(
+            List<String> names, BitSet omitted, BitSet obscured, List<String> keyColumns, HashSecret secret) {
+        requireSecret(secret, "a table");
+        boolean exposed = false;
+        for (int i = 0; i < names.size(); i++) {
+            if (keyColumns.contains(names.get(i))) {
+                exposed |= omitted.get(i) || obscured.get(i);
+                omitted.set(i, omitted.get(i) || hashesKeys());
+            }
+        }
+        obscured.andNot(omitted);
+        return new ColumnFilter(omitted, obscured, hashesKeys() ? secret : HashSecret.NONE, exposed && !hashesKeys());
+    }
+
+    private static Set<Integer> numbers(List<SourceColumn> columns) {
+        return columns.stream().map(SourceColumn::number).collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    public String toJson() {
+        return new String(
+                JsonTree.write(json -> {
+                    json.writeNumberField("revision", revision);
+                    write(json, "excluded", excluded);
+                    write(json, "listed", listed);
+                    json.writeStringField("secret_id", secretId);
+                    write(json, "settled", settledNumbers);
+                }),
+                UTF_8);
+    }
+
+    private static void write(JsonGenerator json, String field, Columns columns) throws IOException {
+        json.writeFieldName(field);
+        json.writeArray(
+                new TreeSet<>(columns.names()).toArray(String[]::new),
+                0,
+                columns.names().size());
+        write(json, field + "_numbers", columns.numbers());
+    }
+
+    private static void write(JsonGenerator json, String field, Set<Integer> numbers) throws IOException {
+        json.writeFieldName(field);
+        json.writeArray(numbers.stream().mapToInt(Integer::intValue).sorted().toArray(), 0, numbers.size());
+    }
+
+    public static ColumnChoice parse(ResponseFields json) throws IOException {
+        return new ColumnChoice(
+                json.number("revision"),
+                parseColumns(json, "excluded"),
+                parseColumns(json, "listed"),
+                json.text("secret_id"),
+                parseNumbers(json, "settled"));
+    }
+
+    private static Columns parseColumns(ResponseFields json, String field) throws IOException {
+        return new Columns(new TreeSet<>(json.items(field, String.class)), parseNumbers(json, field + "_numbers"));
+    }
+
+    private static Set<Integer> parseNumbers(ResponseFields json, String field) throws IOException {
+        return json.items(field, Long.class).stream().map(Long::intValue).collect(Collectors.toSet());
+    }
+}

@@ -1,0 +1,5 @@
+/** Compares tables with their records while the stream goes on. That makes the first copy, and ends each doubt. */
+@NullMarked
+package io.blockdb.postgres.compare;
+
+import org.jspecify.annotations.NullMarked;

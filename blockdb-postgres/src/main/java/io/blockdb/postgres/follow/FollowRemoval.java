@@ -1,0 +1,165 @@
+package io.blockdb.postgres.follow;
+
+import io.blockdb.base.TableName;
+import io.blockdb.postgres.LedgerServer;
+import io.blockdb.postgres.check.FollowCheck;
+import io.blockdb.postgres.columns.ColumnChoice;
+import io.blockdb.postgres.columns.HashSecret;
+import io.blockdb.postgres.columns.Selection;
+import io.blockdb.postgres.ledger.LedgerWriter;
+import io.blockdb.postgres.progress.FollowProgress;
+import io.blockdb.postgres.records.Doubt;
+import io.blockdb.postgres.records.FollowState;
+import io.blockdb.postgres.records.Position;
+import io.blockdb.postgres.records.TableState;
+import io.blockdb.postgres.setup.FollowSetup;
+import io.blockdb.postgres.setup.SchemaTables;
+import io.blockdb.postgres.source.FollowException;
+import io.blockdb.postgres.source.Publication;
+import io.blockdb.postgres.source.Source;
+import io.blockdb.postgres.source.SourceTable;
+import io.blockdb.text.UsageException;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+
+/** Stops following tables. It first records the changes that wait in the slot, and then a gap. */
+public record FollowRemoval(Source source, LedgerServer server, HashSecret secret, FollowProgress progress) {
+
+    /** Removes the named tables and schemas, or without any all of them. Returns a sentence for the user. */
+    public String run(Set<TableName> named, Set<String> schemas) throws SQLException {
+        String slot = source.name().inSource();
+        progress.await(source::tryLock, true, "the follower '" + source.name().text() + "' is running");
+        progress.awaitSlot(source, true);
+        try {
+            LedgerWriter writer = new LedgerWriter(server, source.name(), progress);
+            if (!writer.hasPosition() && source.slot() != null) {
+                throw wouldLose("this ledger has never read the slot " + slot);
+            }
+            if (writer.hasPosition() && removeTables(writer, named, schemas)) {
+                return "Stopped following "
+                        + Stream.concat(schemas.stream(), named.stream()).toList() + ". The records stay";
+            }
+        } catch (IOException e) {
+            throw wouldLose(progress.describe(e));
+        }
+        Publication publication = new Publication(source);
+        if (source.slot() == null && publication.oid() == 0) {
+            return "PostgreSQL has no slot or publication " + slot;
+        }
+        progress.awaitSlot(source, true);
+        source.dropSlot();
+        publication.drop();
+        return "Removed the slot and the publication " + slot + ". The records stay";
+    }
+
+    private FollowException wouldLose(String problem) {
+        String slot = source.name().inSource();
+        return FollowException.refusal(
+                problem,
+                "To end the follower all the same, and lose the changes that wait, run",
+                "SELECT pg_drop_replication_slot('" + slot + "');",
+                "DROP PUBLICATION " + slot + ";");
+    }
+
+    /** Returns whether other tables or schemas are still followed. */
+    private boolean removeTables(LedgerWriter writer, Set<TableName> named, Set<String> schemas)
+            throws IOException, SQLException {
+        FollowState before = writer.position().state();
+        before.followed().forEach(name -> before.table(name).choice().requireSecret(secret, name));
+        List<TableName> followed = before.select(table -> table.status() != TableState.Status.REMOVED);
+        List<TableName> repeated = before.select(table -> table.status() == TableState.Status.REMOVED);
+        boolean all = named.isEmpty() && schemas.isEmpty();
+        Map<TableName, TableState> declined = decline(before, named);
+        Set<TableName> removed = new TreeSet<>(
+                all
+                        ? followed
+                        : FollowCheck.findFollowed(
+                                source,
+                                before,
+                                named.stream()
+                                        .filter(name -> before.find(name) != null || !repeated.contains(name))
+                                        .filter(name -> !declined.containsKey(name))
+                                        .toList()));
+        List<String> keptSchemas = new ArrayList<>(all ? List.of() : before.schemas());
+        for (String schema : schemas) {
+            if (!keptSchemas.remove(schema)) {
+                throw new UsageException(
+                        "the schema " + schema + " is not followed; the follower has " + before.schemas());
+            }
+            followed.stream()
+                    .filter(name -> before.table(name).sourceName().startsWith(schema + "."))
+                    .forEach(removed::add);
+        }
+        boolean others = !removed.containsAll(followed) || !keptSchemas.isEmpty();
+        try {
+            catchUp(writer);
+        } catch (FollowException e) {
+            if (!others && !e.isLogLost()) {
+                throw wouldLose(e.problem());
+            }
+            progress.warn("the last changes are not recorded: " + e.problem());
+            if (all) {
+                // The ledger may belong to another source. If not, its next follower finds the gap.
+                return false;
+            }
+        }
+        writer.flush();
+        FollowState state = FollowSetup.takeOver(source, writer, progress, writer.state())
+                .with(declined)
+                .withSchemas(keptSchemas);
+        for (TableName table : removed) {
+            if (others) {
+                new Publication(source).remove(state.table(table).membership());
+            }
+            state = state.with(table, state.table(table).ended(TableState.Status.REMOVED));
+        }
+        if (others && removed.isEmpty()) {
+            writer.store(state);
+        } else if (!state.equals(writer.position().state())) {
+            writer.recordGap(
+                    (others ? writer.position() : writer.position().restartedAt(0)).with(state),
+                    "stopped following " + removed);
+        }
+        return others;
+    }
+
+    /** The states that keep named tables out, which wait to be added with their schema. */
+    private Map<TableName, TableState> decline(FollowState state, Set<TableName> named)
+            throws IOException, SQLException {
+        SchemaTables schemas = new SchemaTables(source);
+        Map<String, TableName> unknown = new HashMap<>();
+        named.stream()
+                .filter(name -> !state.tables().containsKey(name) && !state.hasUnbound(name.toString()))
+                .forEach(name -> unknown.put(name.toString(), name));
+        Map<TableName, TableState> declined = new TreeMap<>();
+        List<SchemaTables.Found> waiting = SchemaTables.wanted(state, schemas.find(state));
+        for (SourceTable table : schemas.describe(waiting).values()) {
+            TableName name = unknown.get(table.name());
+            if (name != null) {
+                TableState never = TableState.admitted(table, false, ColumnChoice.ALL, null, Doubt.Cause.COPY);
+                declined.put(name, never.boundTo(never.oids(), 0).ended(TableState.Status.REMOVED));
+            }
+        }
+        return declined;
+    }
+
+    private void catchUp(LedgerWriter writer) throws IOException, SQLException {
+        Position position = writer.position();
+        if (position.lsn() == 0) {
+            return;
+        }
+        Source.Identity identity = source.identity();
+        FollowSetup.requireLog(source, true, identity, position);
+        writer.store(
+                FollowSetup.takeOver(source, writer, progress, position.state()).with(identity));
+        new Follower(server, Selection.of(secret), true, false, progress).drain(source, writer);
+    }
+}

@@ -1,0 +1,220 @@
+package io.blockdb.postgres.follow;
+
+import io.blockdb.client.wire.ApiProblem;
+import io.blockdb.client.wire.CallException;
+import io.blockdb.db.RefusedException;
+import io.blockdb.postgres.LedgerServer;
+import io.blockdb.postgres.changes.StampWatcher;
+import io.blockdb.postgres.changes.TransactionAssembler;
+import io.blockdb.postgres.columns.Selection;
+import io.blockdb.postgres.compare.Comparisons;
+import io.blockdb.postgres.ledger.LedgerWriter;
+import io.blockdb.postgres.progress.FollowProgress;
+import io.blockdb.postgres.records.Position;
+import io.blockdb.postgres.rows.ChangeStream;
+import io.blockdb.postgres.setup.FollowSetup;
+import io.blockdb.postgres.setup.TableAdmission;
+import io.blockdb.postgres.source.FollowException;
+import io.blockdb.postgres.source.FollowerName;
+import io.blockdb.postgres.source.Interval;
+import io.blockdb.postgres.source.Publication;
+import io.blockdb.postgres.source.Source;
+import io.blockdb.postgres.sql.PostgresUrl;
+import io.blockdb.postgres.sql.SqlSession;
+import io.blockdb.service.ErrorCode;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Drives one follower: it sets up, streams changes, and lets the comparisons work between transactions. After a failure it
+ * forgets all that is in memory, and starts again from the ledger's position.
+ */
+public final class Follower {
+
+    private static final long POLL_MILLIS = 100;
+    private static final Duration QUEUE_TIME = Duration.ofMillis(50);
+
+    /** Without changes, the position is stored after this time, or after this much of the log. */
+    private static final Duration IDLE_PERIOD = Duration.ofMinutes(1);
+
+    private static final long IDLE_BYTES = 64 << 20;
+
+    private final LedgerServer server;
+    private final Selection selection;
+    private final boolean once;
+    private final FollowProgress progress;
+
+    /** Holds until the backlog is recorded. A later gap needs a new decision. */
+    private boolean repair;
+
+    /** Whether the set-up has succeeded once. Before that, a failure probably is a mistake in the arguments. */
+    private boolean started;
+
+    public Follower(LedgerServer server, Selection selection, boolean once, boolean repair, FollowProgress progress) {
+        this.server = server;
+        this.selection = selection;
+        this.once = once;
+        this.repair = repair;
+        this.progress = progress;
+    }
+
+    public void run(PostgresUrl url, @Nullable FollowerName name) throws IOException, SQLException {
+        for (; ; progress.pause(1_000)) {
+            try (Source source = new Source(url, name)) {
+                progress.await(
+                        source::tryLock,
+                        once,
+                        "another follower has the name '" + source.name().text() + "'");
+                progress.watchSlot(source);
+                follow(source, new LedgerWriter(server, source.name(), progress));
+                return;
+            } catch (SQLException e) {
+                // After a failure of slot, publication or table, the next set-up names the cause.
+                boolean passing = SqlSession.isTransient(e)
+                        || String.valueOf(e.getSQLState()).matches("55...|42704|42P01");
+                retry(e, passing, url + ": " + SqlSession.message(e));
+            } catch (LedgerWriter.OvertakenException e) {
+                progress.warn("reading the position again: " + e.getMessage());
+            } catch (CallException e) {
+                ApiProblem problem = e.problem();
+                retry(
+                        e,
+                        problem == null
+                                ? e.kind() != CallException.Kind.UNUSABLE
+                                : problem.isTransient()
+                                        || problem.status() >= 500
+                                        || e.code().retrySafe(),
+                        e.getMessage());
+            } catch (RefusedException e) {
+                retry(e, ErrorCode.of(e).retrySafe(), e.getMessage());
+            }
+        }
+    }
+
+    private <E extends Exception> void retry(E failure, boolean passing, @Nullable String message) throws E {
+        if (!passing || !started || once) {
+            throw failure;
+        }
+        progress.failed(String.valueOf(message));
+    }
+
+    private void follow(Source source, LedgerWriter writer) throws IOException, SQLException {
+        TableAdmission admission = new TableAdmission(source, server, writer, selection, progress);
+        for (String unreadable = null; ; ) {
+            progress.awaitSlot(source, once);
+            new FollowSetup(source, writer, admission, progress).prepare(repair, unreadable);
+            try {
+                stream(source, writer, admission);
+                return;
+            } catch (FollowException e) {
+                // Only the stream can find out that a slot which looks sound is of no use.
+                if (!repair || !e.isLogLost() || unreadable != null) {
+                    throw e;
+                }
+                writer.flush();
+                unreadable = e.problem();
+            }
+        }
+    }
+
+    /** Records what the slot has now, also beyond an altered publication. It neither admits nor compares a table. */
+    void drain(Source source, LedgerWriter writer) throws IOException, SQLException {
+        stream(source, writer, null);
+    }
+
+    /**
+     * Streams for ever. With {@code once}, it returns when the ledger has all earlier commits and no comparison can go on.
+     *
+     * @param admission null if it only drains the slot
+     */
+    private void stream(Source source, LedgerWriter writer, @Nullable TableAdmission admission)
+            throws IOException, SQLException {
+        StampWatcher watcher = new StampWatcher(source, writer, progress, admission != null);
+        Comparisons comparisons = new Comparisons(source, watcher, writer, selection.secret(), progress);
+        watcher.readAll();
+        String slot = source.name().inSource();
+        try (SqlSession replication = source.connectForReplication();
+                ChangeStream stream = new ChangeStream(replication, slot, source.name());
+                TransactionAssembler assembler = new TransactionAssembler(
+                        source,
+                        watcher,
+                        writer,
+                        selection.secret(),
+                        source.requireSlot(slot, writer.position().lsn()),
+                        Long.MAX_VALUE)) {
+            started = true;
+            long backlogEnd = Comparisons.emitWatermark(source);
+            Interval queueing = new Interval(QUEUE_TIME);
+            Interval catalog = new Interval(StampWatcher.PERIOD);
+            Interval idle = new Interval(IDLE_PERIOD);
+            // A name may have a new holder at the start, after a poll, and once a dropped table is done.
+            for (boolean admitting = true, done = false; !done; ) {
+                if (!assembler.advance(stream, writer.hasQueued() ? 0 : POLL_MILLIS) || queueing.isDue()) {
+                    writer.flush();
+                    queueing.restart();
+                    stream.confirm(assembler.isRecognised() ? writer.position().lsn() : 0);
+                    progress.showStreaming(
+                            source,
+                            assembler.position().lsn(),
+                            assembler.isRecognised(),
+                            writer.position(),
+                            comparisons.isBusy() ? Long.MAX_VALUE : backlogEnd);
+                }
+                stream.warnOfIgnoredMessages(progress::warn);
+                if (!assembler.isBetweenTransactions()) {
+                    continue;
+                }
+                Position reached = assembler.position();
+                if (idle.isDue() || reached.lsn() - writer.position().lsn() > IDLE_BYTES) {
+                    writer.store(reached);
+                }
+                repair &= reached.lsn() < backlogEnd;
+                if (admission == null) {
+                    done = reached.lsn() >= backlogEnd;
+                } else if (catalog.isDue()) {
+                    writer.flush();
+                    writer.forgetValues();
+                    watcher.readAll();
+                    admitting = true;
+                } else if (admitting) {
+                    writer.flush();
+                    admitting = false;
+                    if (admission.admitNew(watcher)) {
+                        watcher.readAll();
+                    }
+                } else {
+                    admitting = comparisons.step(reached);
+                    done = once && !admitting && reached.lsn() >= backlogEnd && !comparisons.isBusy();
+                }
+            }
+            writer.store(assembler.position());
+            progress.showStreaming(
+                    source, assembler.position().lsn(), assembler.isRecognised(), writer.position(), Long.MAX_VALUE);
+            confirm(source, stream, writer.position().lsn());
+        } catch (SQLException e) {
+            // Before PostgreSQL 18, a slot fails at a change from a time without its publication.
+            if ("42704".equals(e.getSQLState()) && SqlSession.message(e).contains(slot)) {
+                throw new Publication(source).dropped();
+            }
+            throw e;
+        }
+        watcher.gaps().forEach(gap -> progress.warn(gap));
+        List<FollowException> halts = comparisons.halts();
+        if (!halts.isEmpty()) {
+            halts.stream().skip(1).forEach(halts.get(0)::addSuppressed);
+            throw halts.get(0);
+        }
+    }
+
+    /** Waits a little for the slot to move. If it does not, the next stream repeats some transactions. */
+    private void confirm(Source source, ChangeStream stream, long lsn) throws SQLException {
+        stream.confirm(lsn);
+        Interval patience = new Interval(Duration.ofSeconds(5));
+        while (source.requireSlot(source.name().inSource(), lsn) < lsn && !patience.isDue()) {
+            progress.pause(5);
+        }
+    }
+}

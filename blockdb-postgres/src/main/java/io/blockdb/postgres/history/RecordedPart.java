@@ -1,0 +1,234 @@
+package io.blockdb.postgres.history;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import io.blockdb.base.Author;
+import io.blockdb.base.TableName;
+import io.blockdb.client.wire.ResponseFields;
+import io.blockdb.db.DiffQuery;
+import io.blockdb.db.KeyRange;
+import io.blockdb.db.Query;
+import io.blockdb.db.RecordChange;
+import io.blockdb.db.Revision;
+import io.blockdb.proof.MalformedException;
+import io.blockdb.service.Cut;
+import io.blockdb.service.Entry;
+import io.blockdb.service.EntryDetail;
+import io.blockdb.service.Moment;
+import io.blockdb.service.ReadPoint;
+import io.blockdb.service.SearchResultPage;
+import io.blockdb.service.Store;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One part of a source's transaction: its record, and the entries that the same batch wrote.
+ *
+ * <p>The record names only keys. A batch has no key twice, and has its rows before its records. So the part's entry of a key is
+ * the last one before the record. With shards, sequences cannot be compared, but each batch has a moment of its own.
+ */
+public final class RecordedPart {
+
+    private static final int HISTORY_BYTES = 16 << 20;
+    private static final JsonFactory JSON = new JsonFactory();
+
+    private final Store store;
+    private final Entry entry;
+    private final byte[] json;
+    private final Boundary boundary;
+
+    /** A value that a record had; its bytes are null if it was erased. */
+    public record Value(byte @Nullable [] bytes) {}
+
+    /** What the part did to a record. A value is null where the record was absent. */
+    public record Row(
+            TableName table,
+            String key,
+            long sequence,
+            @Nullable Value before,
+            @Nullable Value after) {}
+
+    public interface RowHandler {
+        void accept(Row row) throws IOException;
+    }
+
+    /** @param key one that {@link #keysOf} has returned */
+    public RecordedPart(Store store, TableName transactions, byte[] key) throws IOException {
+        this.store = store;
+        Entry found = Boundary.now(store).get(transactions, key, EntryDetail.AUTHOR);
+        byte[] value = found == null ? null : found.revision().value();
+        if (found == null || value == null) {
+            throw new IOException("the record " + new String(key, UTF_8) + " has just been erased");
+        }
+        entry = found;
+        json = value;
+        Cut now = Boundary.now(store).cut();
+        boundary = now.hasShards()
+                ? Boundary.find(
+                        store,
+                        now,
+                        found.requirePlace().timestamp(),
+                        moment -> moment.get(transactions, key, EntryDetail.VALUE) != null)
+                : Boundary.at(found.requirePlace().height());
+    }
+
+    /** The keys of the records of all transactions with an id, in the order of the log. PostgreSQL reuses ids. */
+    public static List<byte[]> keysOf(Moment moment, TableName transactions, long xid, Runnable goingOn)
+            throws IOException {
+        List<byte[]> keys = new ArrayList<>();
+        Query query = Query.of(transactions).where("xid = " + xid).limit(1_000);
+        byte[] next = null;
+        do {
+            SearchResultPage page = moment.find(query.after(next), EntryDetail.KEY, goingOn);
+            page.hits().forEach(hit -> keys.add(hit.key()));
+            next = page.next();
+        } while (next != null);
+        keys.sort(Arrays::compareUnsigned);
+        return keys;
+    }
+
+    /**
+     * Whether an import has copied the record from another database, which has its entries. A follower stores a position
+     * before its first record, and a new one with each record. An import writes the position only once.
+     */
+    public boolean isImported(TableName positions) throws IOException {
+        Cut before = boundary.before();
+        Entry earlier = before == null ? null : positionAt(before, positions);
+        Entry later = positionAt(boundary.after(), positions);
+        return earlier == null
+                || later == null
+                || earlier.revision().sequence() == later.revision().sequence();
+    }
+
+    private @Nullable Entry positionAt(Cut cut, TableName positions) throws IOException {
+        return SourceTime.position(Boundary.read(store, cut), positions, EntryDetail.VALUE);
+    }
+
+    public String key() {
+        return new String(entry.revision().key(), UTF_8);
+    }
+
+    public byte[] json() {
+        return json;
+    }
+
+    /** The author as the ledger has it, with a mark if there is one. */
+    public Entry.Author author() {
+        return Objects.requireNonNullElse(entry.author(), new Entry.Author("", null));
+    }
+
+    public String describeAuthor() {
+        return Author.parse(author().id()).describe(author().name());
+    }
+
+    /** A field of the record: a text as it is, and anything else as JSON. Null if it is absent. */
+    public @Nullable String detail(String name) throws IOException {
+        try (JsonParser parser = JSON.createParser(json)) {
+            parser.nextToken();
+            while (parser.nextToken() == JsonToken.FIELD_NAME) {
+                boolean wanted = parser.currentName().equals(name);
+                boolean nested = parser.nextToken().isStructStart();
+                int begin = (int) parser.currentTokenLocation().getByteOffset();
+                int end = (int) parser.skipChildren().currentLocation().getByteOffset();
+                if (wanted) {
+                    return nested ? new String(json, begin, end - begin, UTF_8) : parser.getText();
+                }
+            }
+            return null;
+        }
+    }
+
+    /** Gives the users of a row, with an empty name for an unknown one. It gives none unless the transaction names several. */
+    public Function<Row, List<String>> users() throws IOException {
+        Map<List<String>, List<String>> byRow = new HashMap<>();
+        for (ResponseFields user : listedUsers()) {
+            ResponseFields rows = user.object("rows");
+            for (String table : rows.asMap().keySet()) {
+                for (String key : rows.items(table, String.class)) {
+                    byRow.computeIfAbsent(List.of(table, key), unused -> new ArrayList<>())
+                            .add(user.text("user", ""));
+                }
+            }
+        }
+        return row -> byRow.getOrDefault(List.of(row.table().toString(), row.key()), List.of());
+    }
+
+    private List<ResponseFields> listedUsers() throws IOException {
+        try {
+            return ResponseFields.parse(json).objectsIfAny("users", each -> each);
+        } catch (MalformedException e) {
+            throw new IOException("the record " + key() + " has no valid list of users: " + e.getMessage(), e);
+        }
+    }
+
+    /** Reads one row at a time. */
+    public void forEachRow(RowHandler handler) throws IOException {
+        ResponseFields rows = ResponseFields.parse(json).object("rows");
+        Moment after = Boundary.read(store, boundary.after());
+        for (String table : rows.asMap().keySet()) {
+            for (String key : rows.items(table, String.class)) {
+                handler.accept(row(after, TableName.of(table), key));
+            }
+        }
+    }
+
+    private Row row(Moment after, TableName table, String key) throws IOException {
+        byte[] bytes = key.getBytes(UTF_8);
+        Cut before = boundary.before();
+        List<RecordChange> changes = after.diff(
+                        before == null ? null : ReadPoint.NOW.cut(before),
+                        DiffQuery.of(table).range(KeyRange.between(bytes, Arrays.copyOf(bytes, bytes.length + 1))))
+                .page()
+                .changes();
+        if (changes.size() == 1 && changes.get(0).eventCount() == 1) {
+            RecordChange change = changes.get(0);
+            return new Row(
+                    table, key, change.events().get(0).sequence(), value(change.before()), value(change.after()));
+        }
+        if (boundary.after().hasShards()) {
+            throw new IOException(
+                    "the entry of the key " + key + " in table '" + table + "' was lost with its shard, or the shards'"
+                            + " clocks do not tell this transaction from its neighbours. See 'history' of that key");
+        }
+        return fromHistory(after, table, key);
+    }
+
+    /** The block has further entries of the key. */
+    private Row fromHistory(Moment after, TableName table, String key) throws IOException {
+        Revision earlier = null;
+        Revision own = null;
+        for (long from = 0; from >= 0; ) {
+            Moment.History page = after.history(table, key.getBytes(UTF_8), from, Integer.MAX_VALUE, HISTORY_BYTES);
+            for (Entry each : page.revisions()) {
+                if (each.revision().sequence() < entry.revision().sequence()) {
+                    earlier = own;
+                    own = each.revision();
+                }
+            }
+            from = page.next();
+        }
+        if (own == null) {
+            throw new IOException("the record " + key() + " names the key " + key + " in table '" + table
+                    + "', but the ledger has no such entry: somebody else has written that record");
+        }
+        return new Row(table, key, own.sequence(), value(earlier), value(own));
+    }
+
+    private static @Nullable Value value(RecordChange.@Nullable Value value) {
+        return value == null ? null : new Value(value.bytes());
+    }
+
+    private static @Nullable Value value(@Nullable Revision revision) {
+        return revision == null || revision.state() == Revision.State.DELETED ? null : new Value(revision.value());
+    }
+}

@@ -1,0 +1,117 @@
+package io.blockdb.postgres.ledger;
+
+import io.blockdb.base.TableName;
+import io.blockdb.db.KeyRange;
+import io.blockdb.db.Operation;
+import io.blockdb.db.TablePolicy;
+import io.blockdb.postgres.LedgerServer;
+import io.blockdb.postgres.records.FollowedTables;
+import io.blockdb.postgres.records.Position;
+import io.blockdb.postgres.records.RowStore;
+import io.blockdb.postgres.source.FollowException;
+import io.blockdb.postgres.source.FollowerName;
+import io.blockdb.service.ErrorCode;
+import io.blockdb.service.Moment;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+
+/** Creates a follower's tables in BlockDB, and refuses those that it cannot use. */
+public record LedgerTables(LedgerServer server, FollowerName name) {
+
+    /** A moment whose gets all see the same blocks. */
+    public static Moment fixedMoment(LedgerServer server) throws IOException {
+        Moment moment = server.now();
+        moment.cut();
+        return moment;
+    }
+
+    /**
+     * Makes the tables ready for writing.
+     *
+     * @param events for each followed table, whether it is an outbox
+     * @param own the tables that this follower has written before
+     */
+    public void prepare(Map<TableName, Boolean> events, Set<TableName> own) throws IOException {
+        Map<TableName, TablePolicy> missing = new TreeMap<>();
+        events.forEach((table, outbox) -> missing.put(table, outbox ? TablePolicy.WRITE_ONCE : TablePolicy.VERSIONED));
+        missing.put(name.transactions(), TablePolicy.WRITE_ONCE);
+        missing.put(name.position(), TablePolicy.VERSIONED);
+        Moment moment = server.now();
+        List<Moment.Table> existing = moment.tables(false);
+        for (Moment.Table table : existing) {
+            TableName found = table.info().name();
+            TablePolicy policy = missing.remove(found);
+            if (policy != null) {
+                requireUsable(table, policy);
+                // An interrupted first start may have left the states of some tables beside no position.
+                boolean unused = events.containsKey(found) ? !own.contains(found) : own.isEmpty();
+                if (unused && !(found.equals(name.position()) && hasOnlyTableStates(moment))) {
+                    requireUnused(moment, found, existing);
+                }
+            }
+        }
+        List<String> commands = new ArrayList<>();
+        for (Map.Entry<TableName, TablePolicy> table : missing.entrySet()) {
+            boolean erasable = !table.getKey().equals(name.position());
+            try {
+                server.store().define(new Operation.CreateTable(table.getKey(), table.getValue(), erasable), "");
+            } catch (IOException e) {
+                if (ErrorCode.of(e) != ErrorCode.FORBIDDEN) {
+                    throw e;
+                }
+                commands.add("blockdb-cli table create " + shellWord(table.getKey()) + " --policy " + table.getValue()
+                        + (erasable ? " --erasable" : ""));
+            }
+        }
+        if (!commands.isEmpty()) {
+            throw FollowException.refusal(
+                    "this token can neither read nor create some tables in BlockDB",
+                    "It needs the roles reader and writer for them. Let an admin run",
+                    commands.toArray(String[]::new));
+        }
+    }
+
+    private boolean hasOnlyTableStates(Moment moment) throws IOException {
+        RowStore.Cursor records = RowStore.Cursor.of(moment, name.position(), KeyRange.all());
+        RowStore.Row row = records.next();
+        while (row != null && row.key().text().startsWith(Position.TABLE_PREFIX)) {
+            row = records.next();
+        }
+        return row == null;
+    }
+
+    private static void requireUsable(Moment.Table table, TablePolicy policy) {
+        String subject = "BlockDB's table '" + table.info().name() + "'";
+        if (table.info().policy() != policy) {
+            throw FollowException.refusal(
+                    subject + " must be " + policy + ", but is " + table.info().policy(),
+                    "--table needs a versioned table, and --events a write-once one");
+        }
+        if (policy == TablePolicy.VERSIONED && !table.retention().eraseAfter().isZero()) {
+            throw FollowException.refusal(
+                    subject + " erases old values, so a row that rarely changes would be withheld for ever",
+                    "Run",
+                    "blockdb-cli table alter " + shellWord(table.info().name()) + " --erase-after off");
+        }
+    }
+
+    private void requireUnused(Moment moment, TableName table, List<Moment.Table> existing) throws IOException {
+        FollowedTables ofOthers = new FollowedTables(
+                moment,
+                existing.stream().map(other -> other.info().name()).filter(other -> !other.equals(name.position())));
+        if (RowStore.Cursor.of(moment, table, KeyRange.all()).next() != null || ofOthers.contains(table)) {
+            throw FollowException.refusal(
+                    "another writer uses BlockDB's table '" + table + "'",
+                    "If that was this follower, give its --name. Otherwise follow into another BlockDB database");
+        }
+    }
+
+    private static String shellWord(TableName table) {
+        String text = table.toString();
+        return text.matches("[\\w.]+") ? text : "'" + text.replace("'", "'\\''") + "'";
+    }
+}

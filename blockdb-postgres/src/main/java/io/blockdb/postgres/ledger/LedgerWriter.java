@@ -1,0 +1,595 @@
+package io.blockdb.postgres.ledger;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.blockdb.base.Author;
+import io.blockdb.base.TableName;
+import io.blockdb.client.wire.AccountCalls;
+import io.blockdb.client.wire.BulkCalls;
+import io.blockdb.client.wire.IdempotentWriter;
+import io.blockdb.client.wire.Write;
+import io.blockdb.db.KeyRange;
+import io.blockdb.db.RefusedException;
+import io.blockdb.postgres.LedgerServer;
+import io.blockdb.postgres.progress.FollowProgress;
+import io.blockdb.postgres.records.FollowState;
+import io.blockdb.postgres.records.Notes;
+import io.blockdb.postgres.records.Part;
+import io.blockdb.postgres.records.Position;
+import io.blockdb.postgres.records.RowKey;
+import io.blockdb.postgres.records.RowStore;
+import io.blockdb.postgres.records.RowWrite;
+import io.blockdb.postgres.records.StoredRow;
+import io.blockdb.postgres.records.TableState;
+import io.blockdb.postgres.rows.RowFormat;
+import io.blockdb.postgres.source.FollowException;
+import io.blockdb.postgres.source.FollowerName;
+import io.blockdb.postgres.source.JsonText;
+import io.blockdb.postgres.source.Source;
+import io.blockdb.service.Entry;
+import io.blockdb.service.EntryDetail;
+import io.blockdb.service.ErrorCode;
+import io.blockdb.service.Moment;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Packs parts into batches, and writes each exactly once. A batch depends on the position before it, and on each record
+ * that it replaces. So neither a repeated request nor a second follower can write twice, and no erasure is overlooked.
+ * Batches that wait go in one request, as a chain, and share their syncs.
+ *
+ * <p>A request never spans two seconds of the source's time. So for each second, some block of the ledger has exactly the
+ * transactions up to it.
+ *
+ * <p>The follower's state changes only in a request of its own, after all parts that wait. So each waiting part has the stored
+ * state, and a doubt is durable before the changes that it concerns.
+ *
+ * <p>Threading: one thread at a time.
+ */
+public final class LedgerWriter implements RowStore {
+
+    private static final int CHAIN_MAX = 256;
+    private static final int CACHE_WEIGHT_MAX = 8 << 20;
+    private static final int QUEUE_WEIGHT_MAX = Part.WEIGHT_MAX / 4;
+    private static final int ATTEMPTS = 5;
+
+    /** How much of the tables' states one batch takes. */
+    private static final int STATES_WEIGHT_MAX = 2 << 20;
+
+    private final LedgerServer server;
+    private final FollowerName name;
+    private final FollowProgress progress;
+    private final RowKey positionKey;
+    private final boolean sharded;
+
+    /** What the ledger probably has, without values. A wrong guess fails a condition. */
+    private final Map<RowKey, StoredRow> cache = new HashMap<>();
+
+    /** The records that changes were judged by, as they will be once the queue is written. */
+    private final Map<RowKey, Recent> recent = new HashMap<>();
+
+    private final List<Batch> queue = new ArrayList<>();
+    private final Set<RowKey> queuedKeys = new HashSet<>();
+    private long cacheWeight;
+    private long recentWeight;
+    private long queueWeight;
+    private long sequence;
+
+    /** Null until it is needed. Empty without authentication, when writers cannot be told apart. */
+    private @Nullable String principal;
+
+    private @Nullable Position position;
+
+    /** How many batches the next request has. Other writers end a chain early, and its rest was then sent in vain. */
+    private int chainLength = 2;
+
+    /** @param own whether this writer has given it its value */
+    private record Recent(StoredRow stored, boolean own) {}
+
+    /** Parts that have one author, and no key twice. */
+    private static final class Batch {
+        final List<Part> parts = new ArrayList<>();
+        final Set<RowKey> keys = new HashSet<>();
+        int weight;
+
+        Part last() {
+            return parts.get(parts.size() - 1);
+        }
+
+        long second() {
+            return last().position().second();
+        }
+
+        boolean takes(Part part, int more) {
+            return parts.get(0).author().equals(part.author())
+                    && second() == part.position().second()
+                    && keys.size() + parts.size() + part.rows().size() <= Part.ROWS_MAX
+                    && weight + more <= Part.WEIGHT_MAX
+                    && part.rows().stream().noneMatch(row -> keys.contains(row.key()));
+        }
+    }
+
+    /** The ledger is not as this writer knows it. A new writer can go on from there. */
+    public static final class OvertakenException extends IOException {
+        private static final long serialVersionUID = 1L;
+
+        OvertakenException(RefusedException cause) {
+            super("an answer of BlockDB was lost, or somebody else writes to the follower's tables", cause);
+        }
+
+        OvertakenException(RowKey taken) {
+            super("somebody else has written " + taken + ", which was meant for an event");
+        }
+    }
+
+    public LedgerWriter(LedgerServer server, FollowerName name, FollowProgress progress) throws IOException {
+        this.server = server;
+        this.name = name;
+        this.progress = progress;
+        positionKey = new RowKey(name.position(), Position.KEY);
+        Moment moment = LedgerTables.fixedMoment(server);
+        sharded = moment.cut().hasShards();
+        sequence = StoredRow.read(moment, positionKey).sequence();
+        position = Position.read(moment, name.position());
+    }
+
+    public boolean hasPosition() {
+        return position != null;
+    }
+
+    @Override
+    public Position position() {
+        return Objects.requireNonNull(position);
+    }
+
+    public boolean hasQueued() {
+        return !queue.isEmpty();
+    }
+
+    @Override
+    public void add(Part part) throws IOException {
+        assert part.position().state().equals(state());
+        predict(part);
+        enqueue(part);
+        if (queueWeight > QUEUE_WEIGHT_MAX) {
+            flush();
+        }
+    }
+
+    /** Lets the next change of a row be judged without a request, and without ending the chain. */
+    private void predict(Part part) {
+        Map<RowKey, Recent> after = new HashMap<>();
+        for (RowWrite row : part.rows()) {
+            Write write = row.resolve(guess(row.key()), guess(row.origin()), new Notes());
+            if (write != null) {
+                StoredRow stored = StoredRow.of(StoredRow.PENDING, write.value());
+                after.put(row.key(), new Recent(stored, !stored.erased()));
+                recentWeight += row.weight();
+            }
+        }
+        recent.putAll(after);
+    }
+
+    /** If an erasure makes it wrong, the write's condition fails, and the next attempt withholds the value. */
+    private StoredRow guess(RowKey key) {
+        Recent known = recent.get(key);
+        return known == null ? StoredRow.ABSENT : known.stored();
+    }
+
+    private void enqueue(Part part) {
+        if (!part.author().hasEndUser() && part.details().containsKey("context")) {
+            progress.warnOnce("a message names no valid user, so it is only in '" + name.transactions()
+                    + "': expected JSON whose \"user\" has up to 128 bytes, without / and #");
+        } else if (part.details().containsKey("users")) {
+            progress.warnOnce("a transaction names several users, so none of them is its author. --show XID prints each"
+                    + " row's users. A search by author on a server of 0.4.0 or older misses such transactions");
+        }
+        int weight = part.weight();
+        if (queue.isEmpty() || !queue.get(queue.size() - 1).takes(part, weight)) {
+            queue.add(new Batch());
+        }
+        Batch batch = queue.get(queue.size() - 1);
+        batch.parts.add(part);
+        batch.weight += weight;
+        for (RowWrite row : part.rows()) {
+            batch.keys.add(row.key());
+            cacheWeight += row.key().weight();
+            if (queuedKeys.add(row.key())
+                    && (row.mode() == RowWrite.Mode.INSERT || row.mode() == RowWrite.Mode.EVENT)) {
+                expect(row.key(), StoredRow.ABSENT);
+            }
+        }
+        queueWeight += weight;
+    }
+
+    @Override
+    public void expect(RowKey key, StoredRow stored) {
+        cache.putIfAbsent(key, stored.withoutValue());
+    }
+
+    @Override
+    public StoredRow get(RowKey key, Supplier<Stream<RowKey>> upcoming) throws IOException {
+        if (!recent.containsKey(key)) {
+            if (queuedKeys.contains(key) || recentWeight > CACHE_WEIGHT_MAX) {
+                flush();
+            }
+            Stream<RowKey> others =
+                    upcoming.get().filter(other -> !recent.containsKey(other) && !queuedKeys.contains(other));
+            StoredRow.readAhead(server, null, key, others).forEach((found, stored) -> {
+                recent.put(found, new Recent(stored, false));
+                cache.put(found, stored.withoutValue());
+                recentWeight += found.weight() + stored.bytes();
+                cacheWeight += found.weight();
+            });
+        }
+        return guess(key);
+    }
+
+    @Override
+    public StoredRow getOwn(RowKey key, Supplier<Stream<RowKey>> upcoming) throws IOException {
+        if (principal == null) {
+            principal = server.execute(AccountCalls.caller().orEmpty(ErrorCode.values()))
+                    .orElse("");
+        }
+        Recent known = recent.get(key);
+        if (principal.isEmpty() || (known != null && known.own())) {
+            return get(key, upcoming);
+        }
+        if (queuedKeys.contains(key)) {
+            flush();
+        }
+        // Only a single get says who wrote a record.
+        Entry entry = server.now().get(key.table(), key.bytes(), EntryDetail.AUTHOR);
+        StoredRow stored = entry == null ? StoredRow.ABSENT : StoredRow.of(entry.revision());
+        Entry.Author author = entry == null ? null : entry.author();
+        String writer = author == null ? "" : Author.parse(author.id()).principal();
+        return writer.isEmpty() || writer.equals(principal) ? stored : stored.withoutValue();
+    }
+
+    /** Forgets all values. Then no erased one stays in memory, and a foreign write is noticed. */
+    public void forgetValues() {
+        recent.clear();
+        recentWeight = 0;
+    }
+
+    @Override
+    public void lookUp(List<RowKey> keys, StoredRow.Visitor visitor) throws IOException {
+        flush();
+        StoredRow.readAll(server, null, keys.stream(), visitor);
+    }
+
+    @Override
+    public RowStore.Cursor scan(TableName table) throws IOException {
+        flush();
+        cache.clear();
+        forgetValues();
+        return RowStore.Cursor.of(server.now(), table, KeyRange.all());
+    }
+
+    @Override
+    public void store(FollowState next) throws IOException {
+        flush();
+        store(position().with(next));
+    }
+
+    /** Writes what is queued, and a position that belongs to no part. */
+    public void store(Position next) throws IOException {
+        flush();
+        if (!next.equals(position)) {
+            changeState(next, null);
+        }
+    }
+
+    @Override
+    public void record(FollowState next, String kind, Map<String, String> details) throws IOException {
+        flush();
+        record(position().with(next), kind, details);
+    }
+
+    private void record(Position next, String kind, Map<String, String> details) throws IOException {
+        changeState(next, new Part(next, kind, "", 1, true, details, Author.NONE, List.of(), new Notes()));
+    }
+
+    /** Writes a part of a comparison. It may change the state of its own table. */
+    public void record(
+            Position next,
+            String kind,
+            long number,
+            boolean complete,
+            Map<String, String> details,
+            List<RowWrite> rows,
+            Notes notes)
+            throws IOException {
+        flush();
+        String key = Part.keyAt(next, sequence + 1);
+        enqueue(new Part(next, kind, key, number, complete, details, Author.NONE, rows, notes));
+        flush();
+        rows.forEach(row -> recent.remove(row.key()));
+    }
+
+    /** Records that the ledger may lack changes. A gap begins an epoch. */
+    public void recordGap(Position next, String cause) throws IOException {
+        assert !hasQueued() : "the position would leave out the parts that wait";
+        Map<String, String> details = Map.of(
+                "cause",
+                JsonText.quote(cause),
+                "after",
+                JsonText.quote(Source.lsnText(position == null ? 0 : position.lsn())));
+        record(next.with(next.state().afterGap(cause)), Part.GAP, details);
+        progress.note("recorded a gap in '" + name.transactions() + "': " + cause);
+    }
+
+    /**
+     * Writes a position with its state. The states of thousands of tables need several batches. The last one has the record of
+     * the source and that of the part, so a restart before it does the same work again.
+     */
+    private void changeState(Position next, @Nullable Part part) throws IOException {
+        List<Write> writes = new ArrayList<>();
+        int weight = 0;
+        for (Write state : changedTables(position, next)) {
+            if (weight > STATES_WEIGHT_MAX) {
+                commit(position, writes);
+                writes.clear();
+                weight = 0;
+            }
+            writes.add(state);
+            weight += 512 + Objects.requireNonNull(state.value()).length;
+        }
+        addSource(writes, position, next);
+        if (part != null) {
+            writes.add(put(
+                    name.transactions(), Part.keyAt(next, sequence + 1), part.toJson(Set.of(), part.notes()), null));
+        }
+        commit(next, writes);
+        position = next;
+    }
+
+    /** @param at null only before the first position */
+    private void commit(@Nullable Position at, List<Write> writes) throws IOException {
+        List<Write> all = new ArrayList<>(writes);
+        if (at != null) {
+            all.add(0, put(name.position(), Position.KEY, at.toJson(), sequence));
+        }
+        try {
+            long first = server.execute(IdempotentWriter.call(all, Author.NONE, true))
+                    .commit()
+                    .sequence();
+            sequence = at == null ? sequence : first;
+        } catch (RefusedException e) {
+            throw new OvertakenException(requireConflict(e));
+        }
+    }
+
+    public void flush() throws IOException {
+        load(queue);
+        while (!queue.isEmpty()) {
+            write(nextChain());
+        }
+        queuedKeys.clear();
+        queueWeight = 0;
+        if (cacheWeight > CACHE_WEIGHT_MAX) {
+            cache.clear();
+            cacheWeight = 0;
+        }
+        if (recentWeight > CACHE_WEIGHT_MAX) {
+            forgetValues();
+        }
+    }
+
+    private void load(List<Batch> batches) throws IOException {
+        Stream<RowKey> keys =
+                batches.stream().flatMap(batch -> batch.parts.stream()).flatMap(Part::keysToRead);
+        StoredRow.readAll(
+                server,
+                null,
+                keys.filter(key -> !cache.containsKey(key)),
+                (key, stored) -> cache.put(key, stored.withoutValue()));
+    }
+
+    /** The first batches of the queue, as many as fit into a request. */
+    private List<Batch> nextChain() {
+        int length = 0;
+        for (int writes = 0, weight = 0; !sharded && length < Math.min(chainLength, queue.size()); length++) {
+            Batch batch = queue.get(length);
+            writes += batch.keys.size() + batch.parts.size() + 2;
+            weight += batch.weight;
+            if (writes > Part.ROWS_MAX
+                    || weight > Part.WEIGHT_MAX
+                    || batch.second() != queue.get(0).second()) {
+                break;
+            }
+        }
+        return List.copyOf(queue.subList(0, Math.max(1, length)));
+    }
+
+    /** Writes at least the first batch, and takes what is written from the queue. */
+    private void write(List<Batch> chain) throws IOException {
+        for (int attempt = 1; ; attempt++) {
+            try {
+                attempt(chain);
+                return;
+            } catch (RefusedException e) {
+                RefusedException conflict = requireConflict(e);
+                if (attempt == ATTEMPTS
+                        || StoredRow.read(server.now(), positionKey).sequence() != sequence) {
+                    throw new OvertakenException(conflict);
+                }
+                chain.forEach(batch -> batch.keys.forEach(cache::remove));
+                forgetValues();
+            }
+        }
+    }
+
+    private static RefusedException requireConflict(RefusedException refusal) {
+        if (refusal.reason() != RefusedException.Reason.CONDITION_FAILED
+                && refusal.reason() != RefusedException.Reason.TABLE_CHANGED) {
+            throw refusal;
+        }
+        return refusal;
+    }
+
+    private void attempt(List<Batch> chain) throws IOException {
+        load(chain);
+        Map<RowKey, StoredRow> pending = new HashMap<>();
+        List<BulkCalls.Batch> requests = new ArrayList<>();
+        Position before = position;
+        for (Batch batch : chain) {
+            requests.add(resolve(batch, before, requests.isEmpty() ? sequence : null, pending));
+            before = batch.last().position();
+        }
+        List<Long> sequences = send(requests);
+        chainLength = sequences.size() < chain.size()
+                ? sequences.size() + 1
+                : Math.min(CHAIN_MAX, chainLength + chain.size());
+        queue.subList(0, sequences.size()).clear();
+        for (int i = 0; i < sequences.size(); i++) {
+            sequence = sequences.get(i);
+            position = chain.get(i).last().position();
+            remember(chain.get(i), requests.get(i).writes());
+        }
+    }
+
+    /**
+     * The position comes first, because with shards only the first key's sequence is reported. The records of the parts
+     * come last, because a chain needs a unique key there.
+     *
+     * @param pending what the request writes before this batch; gets the rows of this one
+     */
+    private BulkCalls.Batch resolve(
+            Batch batch, @Nullable Position before, @Nullable Long expected, Map<RowKey, StoredRow> pending)
+            throws OvertakenException {
+        Position next = batch.last().position();
+        List<Write> writes = new ArrayList<>(List.of(put(name.position(), Position.KEY, next.toJson(), expected)));
+        List<Write> records = new ArrayList<>();
+        Function<RowKey, StoredRow> known = key -> pending.getOrDefault(key, Objects.requireNonNull(cache.get(key)));
+        for (Part part : batch.parts) {
+            Notes notes = part.notes().copy();
+            Map<RowKey, StoredRow> written = new LinkedHashMap<>();
+            for (RowWrite row : part.rows()) {
+                if (row.mode() == RowWrite.Mode.EVENT && known.apply(row.key()).exists()) {
+                    throw new OvertakenException(row.key());
+                }
+                Write write = row.resolve(known.apply(row.key()), known.apply(row.origin()), notes);
+                if (write != null) {
+                    writes.add(write);
+                    written.put(row.key(), StoredRow.of(StoredRow.PENDING, write.value()));
+                }
+            }
+            pending.putAll(written);
+            records.add(put(name.transactions(), part.key(), part.toJson(written.keySet(), notes), null));
+            progress.warnOf(notes);
+        }
+        writes.addAll(changedTables(before, next));
+        addSource(writes, before, next);
+        writes.addAll(records);
+        return new BulkCalls.Batch(writes, batch.last().author());
+    }
+
+    private List<Write> changedTables(@Nullable Position before, Position next) {
+        boolean all = before == null || before.state().legacy();
+        Map<TableName, TableState> old =
+                before == null || all ? Map.of() : before.state().tables();
+        List<Write> writes = new ArrayList<>();
+        if (!next.state().tables().equals(old)) {
+            next.state().tables().forEach((table, state) -> {
+                if (!state.equals(old.get(table))) {
+                    writes.add(put(name.position(), Position.TABLE_PREFIX + table, state.toJson(), null));
+                }
+            });
+        }
+        return writes;
+    }
+
+    private void addSource(List<Write> writes, @Nullable Position before, Position next) {
+        if (before != null && next.state().equals(before.state())) {
+            return;
+        }
+        byte[] json = next.state().toJson();
+        if (before == null
+                || before.state().legacy()
+                || !Arrays.equals(json, before.state().toJson())) {
+            writes.add(put(name.position(), Position.STATE_KEY, json, null));
+        }
+    }
+
+    /** Returns the first sequence of each batch that was written. */
+    private List<Long> send(List<BulkCalls.Batch> chain) throws IOException {
+        BulkCalls.Batch first = chain.get(0);
+        try {
+            Optional<List<Long>> written =
+                    chain.size() > 1 ? server.execute(BulkCalls.batches(chain)) : Optional.empty();
+            return written.isPresent()
+                    ? written.get()
+                    : List.of(server.execute(IdempotentWriter.call(first.writes(), first.onBehalfOf(), true))
+                            .commit()
+                            .sequence());
+        } catch (RefusedException e) {
+            throw explained(e, first.writes());
+        }
+    }
+
+    /** Caches the rows of the batch that was written last. */
+    private void remember(Batch batch, List<Write> writes) {
+        batch.keys.forEach(cache::remove);
+        int rows = 0;
+        for (Write write : writes) {
+            RowKey key = new RowKey(write.table(), write.key());
+            if (batch.keys.contains(key)) {
+                rows++;
+                if (!sharded && !batch.last().kind().equals(Part.COPY)) {
+                    expect(key, StoredRow.of(sequence + rows, write.value()));
+                }
+            }
+        }
+        for (Part part : batch.parts) {
+            progress.marked(part.notes()
+                    .keys()
+                    .getOrDefault(Notes.Kind.DOUBTFUL, Set.of())
+                    .size());
+        }
+        progress.wrote(rows);
+    }
+
+    /** The log keeps a refused row, so correcting it in PostgreSQL does not help. */
+    private static RuntimeException explained(RefusedException refusal, List<Write> writes) {
+        boolean rule = refusal.reason() == RefusedException.Reason.RULE_VIOLATED;
+        if (!rule && refusal.reason() != RefusedException.Reason.DUPLICATE_VALUE) {
+            return refusal;
+        }
+        String row = refusal.operations().stream()
+                .findFirst()
+                .map(writes::get)
+                .map(LedgerWriter::describe)
+                .orElse("a row");
+        return FollowException.refusal(
+                "BlockDB refuses " + row + ": " + refusal.getMessage(),
+                "The history needs each committed row, so "
+                        + (rule ? "remove the rule with table alter --require ''" : "delete the unique index")
+                        + ", and start the follower again");
+    }
+
+    /** A placeholder can break a rule that the row itself keeps. */
+    private static String describe(Write write) {
+        byte[] value = write.value();
+        boolean placeholder = value != null && (StoredRow.of(0, value).erased() || RowFormat.isIncomplete(value));
+        return new RowKey(write.table(), write.key())
+                + (placeholder ? ", which has a placeholder for an erased or unknown value" : "");
+    }
+
+    private static Write put(TableName table, String key, byte[] value, @Nullable Long expected) {
+        return new Write(table, key.getBytes(UTF_8), value, 0, 0, expected);
+    }
+}

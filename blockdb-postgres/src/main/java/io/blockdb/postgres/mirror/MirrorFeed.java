@@ -1,0 +1,200 @@
+package io.blockdb.postgres.mirror;
+
+import io.blockdb.base.LedgerId;
+import io.blockdb.base.TableName;
+import io.blockdb.client.wire.EntryCalls;
+import io.blockdb.client.wire.EntryCalls.WatchedEntry;
+import io.blockdb.db.Revision;
+import io.blockdb.postgres.LedgerServer;
+import io.blockdb.service.ErrorCode;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The entries of some tables and all erasures, in one stream. So an erasure never overtakes its value. */
+final class MirrorFeed implements AutoCloseable {
+
+    static final TableName ERASURES = TableName.of("_erasures");
+
+    /** It fails after this time without a server. */
+    private static final long PATIENCE_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+    /** Takes the entries of {@link #replay}. */
+    interface EntryHandler {
+        /** @param copied whether the entry is before the position of the copy */
+        void accept(String ledger, WatchedEntry entry, boolean copied) throws SQLException;
+    }
+
+    private static final class MissingRoleException extends IOException implements ErrorCode.Source {
+        private static final long serialVersionUID = 1L;
+
+        MissingRoleException(String message) {
+            super(message);
+        }
+
+        @Override
+        public ErrorCode code() {
+            return ErrorCode.FORBIDDEN;
+        }
+    }
+
+    private final LedgerServer server;
+    private final MirrorProgress progress;
+    private final List<TableName> tables;
+    private final MirrorPosition end;
+    private final List<String> ledgers;
+    private final LedgerServer.Watch watch;
+
+    /** The ledgers whose last entry has not ended its batch. */
+    private final Set<String> openBatches = new HashSet<>();
+
+    private long connectedAt = System.nanoTime();
+
+    /** @param after the position of the copy, or null to begin with the first entry */
+    MirrorFeed(
+            LedgerServer server, List<MirroredTable> mirrored, @Nullable MirrorPosition after, MirrorProgress progress)
+            throws IOException {
+        this.server = server;
+        this.progress = progress;
+        this.tables = Stream.concat(mirrored.stream().map(MirroredTable::name), Stream.of(ERASURES))
+                .toList();
+        // A read makes a follower catch up. Otherwise it could look like a ledger that has lost entries.
+        server.now().entries();
+        try (LedgerServer.Watch newest = open(server, tables, null, null, progress)) {
+            this.end = position(newest);
+        }
+        List<LedgerId> shards = end.sequences().length == 1 ? List.of() : server.shards();
+        this.ledgers = shards.isEmpty()
+                ? List.of(end.ledger())
+                : shards.stream().map(LedgerId::toString).toList();
+        this.watch = open(server, tables, 0L, after, progress);
+    }
+
+    /** Opens a watch, and waits for its position. */
+    private static LedgerServer.Watch open(
+            LedgerServer server,
+            List<TableName> tables,
+            @Nullable Long from,
+            @Nullable MirrorPosition after,
+            MirrorProgress progress)
+            throws IOException {
+        String first = after == null ? null : after.eventId();
+        LedgerServer.Watch watch = server.watch(
+                last -> EntryCalls.watchTables(tables, from, last == null ? first : last), progress::pause);
+        try {
+            while (watch.lastEventId() == null) {
+                watch.poll(progress::note);
+            }
+            return watch;
+        } catch (IOException | IllegalArgumentException e) {
+            ErrorCode code = ErrorCode.of(e);
+            if (code == ErrorCode.FORBIDDEN) {
+                throw new MissingRoleException(e.getMessage()
+                        + ". A mirror needs the role reader for its tables, and auditor to learn of erasures");
+            }
+            if (after != null && (code == ErrorCode.CONFLICT || code == ErrorCode.INVALID)) {
+                throw new IOException(
+                        "the ledger at " + server.hostAndPort() + " does not have the position of the copy, " + first
+                                + ". It is another ledger, or was restored from an older backup, or the position was changed."
+                                + " Check --url. --rebuild discards the copy's rows, also those that the ledger has lost."
+                                + " After a restore, first repeat the lost erasures, or it copies their values again",
+                        e);
+            }
+            if (code == ErrorCode.INVALID) {
+                throw new IOException(
+                        "the server may be older than this program, and needs an update: " + e.getMessage(), e);
+            }
+            throw e;
+        } finally {
+            if (watch.lastEventId() == null) {
+                watch.close();
+            }
+        }
+    }
+
+    private static MirrorPosition position(LedgerServer.Watch watch) {
+        return new MirrorPosition(Objects.requireNonNull(watch.lastEventId()));
+    }
+
+    /** The position after the last entry. */
+    MirrorPosition position() {
+        return position(watch);
+    }
+
+    /** Where the ledgers ended when this feed began. */
+    MirrorPosition end() {
+        return end;
+    }
+
+    /** The ids of the ledgers, by shard. */
+    List<String> ledgers() {
+        return ledgers;
+    }
+
+    String ledgerOf(WatchedEntry entry) {
+        return ledgers.size() == 1 ? ledgers.get(0) : entry.entry().ledger();
+    }
+
+    boolean isBetweenBatches() {
+        return openBatches.isEmpty();
+    }
+
+    boolean isConnected() {
+        return watch.isConnected();
+    }
+
+    /** The next entry, or null if there is none for a moment. */
+    @Nullable
+    WatchedEntry poll() throws IOException {
+        WatchedEntry watched = watch.poll(progress::note);
+        if (isConnected()) {
+            connectedAt = System.nanoTime();
+        } else if (System.nanoTime() - connectedAt > PATIENCE_NANOS) {
+            server.now().entries(); // Throws the reason, unless the server is back.
+        }
+        if (watched == null) {
+            return null;
+        }
+        Revision entry = watched.entry().revision();
+        if (entry.state() == Revision.State.PRESENT && entry.value() == null) {
+            throw new MissingRoleException("the server withholds the values of table '" + entry.table()
+                    + "': the mirror needs the role reader for it");
+        }
+        Boolean batchEnd = watched.batchEnd();
+        if (batchEnd == null) {
+            throw new IOException("the feed does not say where batches end: update all members of the cluster");
+        } else if (batchEnd) {
+            openBatches.remove(ledgerOf(watched));
+        } else {
+            openBatches.add(ledgerOf(watched));
+        }
+        return watched;
+    }
+
+    /** Reads the entries of the tables up to the {@link #end}. Fails if the ledgers do not have the position of the copy. */
+    void replay(MirrorPosition copy, EntryHandler handler) throws IOException, SQLException {
+        open(server, tables, null, copy, progress).close();
+        long[] limits = copy.sequences();
+
+        while (!position().hasReached(end) || !position().hasReached(copy)) {
+            WatchedEntry watched = poll();
+            if (watched != null && !watched.entry().revision().table().equals(ERASURES)) {
+                String ledger = ledgerOf(watched);
+                handler.accept(
+                        ledger, watched, watched.entry().revision().sequence() < limits[ledgers.indexOf(ledger)]);
+            }
+            progress.showCatchingUp(position(), end);
+        }
+    }
+
+    @Override
+    public void close() {
+        watch.close();
+    }
+}

@@ -1,0 +1,9 @@
+/**
+ * Connects BlockDB and PostgreSQL. The package {@code follow} records the changes of PostgreSQL in the ledger, and
+ * {@code mirror} copies the ledger to PostgreSQL. The caller supplies a {@code LedgerServer} and a {@code Reporter},
+ * and prints each {@code Report}. The module is a part of the command line, and no API.
+ */
+@NullMarked
+package io.blockdb.postgres;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,176 @@
+package io.blockdb.postgres.progress;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.blockdb.base.TableName;
+import io.blockdb.io.AtomicOutputFile;
+import io.blockdb.postgres.records.FollowState;
+import io.blockdb.postgres.records.Position;
+import io.blockdb.postgres.source.FollowerName;
+import io.blockdb.postgres.source.Interval;
+import io.blockdb.postgres.source.Source;
+import io.blockdb.text.UsageException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The figures of a running follower, and their file in the text format of Prometheus.
+ *
+ * <p>The follower's own thread writes the file, and no timer. So the file grows old if the follower hangs, as it does if the
+ * follower is killed, and one alert finds both.
+ */
+final class FollowMetrics {
+
+    private static final Duration PERIOD = Duration.ofSeconds(5);
+
+    private final @Nullable Path file;
+    private final Interval period = new Interval(PERIOD);
+
+    /** Null until PostgreSQL has answered once. */
+    private @Nullable FollowerName name;
+
+    private Source.@Nullable Slot slot;
+    private long contactMillis;
+    private long endOfLog;
+    private long position;
+
+    /** The ledger has all that was committed before this time. It is 0 until the stream has begun. */
+    private long completeMillis;
+
+    /** An end of the log that the ledger has yet to reach, and when it was the end. */
+    private long targetLsn;
+
+    private long targetMillis;
+    private @Nullable FollowState state;
+    private int waitingTables;
+    private long changes;
+    private long marked;
+    private boolean written;
+
+    /** @param file null to write none */
+    FollowMetrics(@Nullable Path file) {
+        this.file = file;
+        Path folder = file == null ? null : file.toAbsolutePath().getParent();
+        if (file != null && (folder == null || Files.isDirectory(file) || !Files.isWritable(folder))) {
+            throw new UsageException(
+                    "--metrics-file: expected a file in a directory that this user may write, found " + file);
+        }
+    }
+
+    /** PostgreSQL has answered. */
+    void sawSource(FollowerName follower, long end, Source.@Nullable Slot found) {
+        name = follower;
+        slot = found;
+        endOfLog = end;
+        contactMillis = System.currentTimeMillis();
+        if (targetMillis == 0) {
+            targetLsn = end;
+            targetMillis = contactMillis;
+        }
+    }
+
+    /**
+     * The ledger has all commits before an LSN. In a backlog, their times tell the lag. An idle source has no commits, so
+     * there the ends of its log that were seen and reached tell it.
+     */
+    void reached(long lsn, Position stored) {
+        state = stored.state();
+        position = lsn;
+        completeMillis = Math.max(completeMillis, stored.latest() / 1_000);
+        if (lsn >= targetLsn) {
+            completeMillis = Math.max(completeMillis, lsn >= endOfLog ? contactMillis : targetMillis);
+            targetLsn = endOfLog;
+            targetMillis = contactMillis;
+        }
+    }
+
+    /** Grows also while the follower cannot work, whatever the cause is. */
+    long lagSeconds() {
+        return Math.max(0, System.currentTimeMillis() - (completeMillis == 0 ? targetMillis : completeMillis)) / 1_000;
+    }
+
+    long lagBytes() {
+        return Math.max(0, endOfLog - Math.max(position, slot == null ? 0 : slot.confirmed()));
+    }
+
+    void waitingTables(int count) {
+        waitingTables = count;
+    }
+
+    void wrote(int rows) {
+        changes += rows;
+    }
+
+    long changes() {
+        return changes;
+    }
+
+    void marked(int rows) {
+        marked += rows;
+    }
+
+    void writeIfDue() throws IOException {
+        if (file != null && (!written || period.isDue())) {
+            write();
+        }
+    }
+
+    /** Replaces the file as a whole, so that no scrape sees half of it. */
+    void write() throws IOException {
+        if (file == null || name == null) {
+            return;
+        }
+        written = true;
+        Lines lines = new Lines(name);
+        lines.add(
+                "updated_timestamp_seconds", "When the follower wrote this file.", System.currentTimeMillis() / 1_000);
+        lines.add("contact_timestamp_seconds", "When PostgreSQL last answered.", contactMillis / 1_000);
+        lines.add("lag_seconds", "The ledger has all commits that are older than this.", lagSeconds());
+        lines.add("lag_bytes", "The log that the follower has yet to read.", lagBytes());
+        if (slot != null) {
+            lines.add("retained_bytes", "The log that PostgreSQL keeps for the slot.", slot.retained());
+            Long safe = slot.safe();
+            if (safe != null) {
+                lines.add("slot_room_bytes", "How much more it keeps before it gives up the slot.", Math.max(0, safe));
+            }
+        }
+        if (state != null) {
+            List<TableName> halted = state.select(
+                    table -> table.doubt() != null && !table.doubt().halt().isEmpty());
+            lines.add("tables", "Tables that are followed.", state.followed().size());
+            lines.add(
+                    "doubted_tables",
+                    "Tables that await their comparison.",
+                    state.doubted().size());
+            lines.add(
+                    "waiting_tables",
+                    "Tables that cannot be added or compared until a person acts.",
+                    waitingTables + halted.size());
+        }
+        lines.add("changes_total", "Rows that were written since the start.", changes);
+        lines.add("marked_changes_total", "Those of them that have a mark.", marked);
+        AtomicOutputFile.write(file, lines.text().toString().getBytes(UTF_8));
+    }
+
+    private record Lines(FollowerName follower, StringBuilder text) {
+
+        Lines(FollowerName follower) {
+            this(follower, new StringBuilder());
+        }
+
+        /** A follower's name needs no escapes. */
+        void add(String metric, String help, long value) {
+            text.append("# HELP %1$s %2$s\n# TYPE %1$s %3$s\n%1$s{follower=\"%4$s\"} %5$s\n"
+                    .formatted(
+                            "blockdb_follow_" + metric,
+                            help,
+                            metric.endsWith("_total") ? "counter" : "gauge",
+                            follower.text(),
+                            value));
+        }
+    }
+}

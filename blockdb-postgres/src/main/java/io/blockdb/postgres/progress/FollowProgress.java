@@ -1,0 +1,257 @@
+package io.blockdb.postgres.progress;
+
+import io.blockdb.base.TableName;
+import io.blockdb.postgres.Reporter;
+import io.blockdb.postgres.columns.ColumnChoice;
+import io.blockdb.postgres.records.Notes;
+import io.blockdb.postgres.records.Position;
+import io.blockdb.postgres.records.RowKey;
+import io.blockdb.postgres.records.TableState;
+import io.blockdb.postgres.source.Interval;
+import io.blockdb.postgres.source.Source;
+import io.blockdb.postgres.source.SourceTable;
+import io.blockdb.text.CountFormat;
+import io.blockdb.text.Sizes;
+import io.blockdb.text.Text;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** What a follower tells its user: a status line, what it waits for, and when its slot endangers the source. */
+public final class FollowProgress implements AutoCloseable {
+
+    private static final long RETAINED_BYTES_HARMLESS = 1L << 30;
+
+    private final Reporter reporter;
+    private final FollowMetrics metrics;
+    private final Interval slotPeriod = new Interval(Duration.ofSeconds(1));
+    private final Interval warningPeriod = new Interval(Duration.ofMinutes(1));
+    private final Set<String> warnedOnce = new HashSet<>();
+    private final Set<String> warnedLately = new HashSet<>();
+    private String retention = "";
+    private boolean upToDate;
+
+    /** Whether the command confirms changes. Only then can commits wait for it. */
+    private boolean streaming;
+
+    public interface Condition {
+        boolean holds() throws SQLException;
+    }
+
+    /** @param metricsFile null for none */
+    public FollowProgress(Reporter reporter, @Nullable Path metricsFile) {
+        metrics = new FollowMetrics(metricsFile);
+        this.reporter = reporter;
+    }
+
+    public void wrote(int rows) {
+        metrics.wrote(rows);
+        beat();
+    }
+
+    /** Counts rows that were written with a mark. */
+    public void marked(int rows) {
+        metrics.marked(rows);
+    }
+
+    /** Shows that the follower is alive. Metrics that cannot be written must not stop the recording. */
+    private void beat() {
+        reporter.checkCancelled();
+        try {
+            metrics.writeIfDue();
+        } catch (IOException e) {
+            warn("metrics", "cannot write the metrics: " + reporter.describe(e));
+        }
+    }
+
+    public long written() {
+        return metrics.changes();
+    }
+
+    public void showBacklog(long changes) {
+        if (reporter.isStatusDue()) {
+            reporter.showStatus(CountFormat.format(changes, "change") + " read that the ledger lacks");
+        }
+    }
+
+    public void showComparing(Source source, TableName table, long done, long estimate) throws SQLException {
+        if (isDue(source)) {
+            String rows = CountFormat.format(done, "row") + " of " + Text.printable(table.toString());
+            if (done < estimate) {
+                reporter.showStatus(done, estimate, rows);
+            } else {
+                reporter.showStatus(rows);
+            }
+        }
+    }
+
+    /** Says how many tables should be followed, but cannot be added yet. */
+    public void waitingTables(int count) {
+        metrics.waitingTables(count);
+    }
+
+    /**
+     * @param lsn where the stream is
+     * @param recognised whether the log is known to continue the ledger
+     * @param stored the ledger's position. Nothing is queued, so the stream is ahead of it only by log without changes
+     * @param backlogEnd the LSN from which on the follower is up to date
+     */
+    public void showStreaming(Source source, long lsn, boolean recognised, Position stored, long backlogEnd)
+            throws SQLException {
+        streaming = true;
+        if (!upToDate && recognised && lsn >= backlogEnd) {
+            upToDate = true;
+            note("the ledger is up to date, and follows new changes");
+        }
+        if (recognised) {
+            metrics.reached(lsn, stored);
+        }
+        if (isDue(source)) {
+            reporter.showStatus("lag " + metrics.lagSeconds() + " s (" + Sizes.format(metrics.lagBytes()) + "), "
+                    + CountFormat.format(written(), "change") + retention);
+        }
+    }
+
+    private boolean isDue(Source source) throws SQLException {
+        if (slotPeriod.isDue()) {
+            watchSlot(source);
+            if (streaming) {
+                source.requireAsynchronous();
+            }
+        }
+        return reporter.isStatusDue();
+    }
+
+    /** Warns of retained WAL. The query also notices a shutdown of PostgreSQL, which would wait for the stream. */
+    public void watchSlot(Source source) throws SQLException {
+        Source.Slot slot = source.slot();
+        metrics.sawSource(source.name(), source.endOfLog(), slot);
+        beat();
+        if (slot == null || slot.lost()) {
+            return;
+        }
+        Long safe = slot.safe();
+        String left = safe == null ? "" : Sizes.format(Math.max(0, safe));
+        retention = ", WAL kept " + Sizes.format(slot.retained()) + (safe == null ? "" : ", room for " + left);
+        if (safe == null) {
+            warnOnce(
+                    "max_slot_wal_keep_size is unlimited, so PostgreSQL's disk can fill up while the follower is stopped");
+        }
+        if (slot.retained() > (safe == null ? RETAINED_BYTES_HARMLESS : safe)) {
+            warn(
+                    "slot",
+                    "the slot keeps " + Sizes.format(slot.retained()) + " of WAL"
+                            + (safe == null ? "" : ", and PostgreSQL gives it up after " + left + " more")
+                            + ". Let the follower catch up, end long transactions, or run follow with --remove");
+        }
+    }
+
+    /** PostgreSQL frees a slot a moment after its connection has ended. */
+    public void awaitSlot(Source source, boolean briefly) throws SQLException {
+        await(
+                () -> {
+                    Source.Slot slot = source.slot();
+                    return slot == null || !slot.active();
+                },
+                briefly,
+                "another connection uses the slot " + source.name().inSource());
+    }
+
+    /** @param briefly whether to fail if the obstacle stays */
+    public void await(Condition condition, boolean briefly, String obstacle) throws SQLException {
+        Interval patience = new Interval(Duration.ofSeconds(briefly ? 10 : 1));
+        for (long millis = 5; !condition.holds(); millis = Math.min(2 * millis, 500)) {
+            if (patience.isDue()) {
+                if (briefly) {
+                    throw new SQLException(obstacle + ". Stop it first");
+                }
+                warnOnce("waiting, because " + obstacle);
+            }
+            pause(millis);
+        }
+    }
+
+    public void failed(String message) {
+        upToDate = false;
+        warn("trying again after a failure: " + message);
+    }
+
+    /** Warns of each kind of note with the first key of each table. */
+    public void warnOf(Notes notes) {
+        notes.keys().forEach((kind, keys) -> {
+            Set<TableName> tables = new HashSet<>();
+            for (RowKey key : keys) {
+                if (tables.add(key.table())) {
+                    warn(kind + " " + key.table(), key + ": " + kind.meaning);
+                }
+            }
+        });
+    }
+
+    /**
+     * Warns of recorded columns that a table's next choice leaves out.
+     *
+     * @param named the columns of the command's {@code --exclude}
+     */
+    public void warnOfLostColumns(TableState former, SourceTable table, ColumnChoice next, Set<String> named) {
+        List<String> lost = former.columnsLostIn(table, next).stream()
+                // An old option may mean the column that had the name before.
+                .filter(name -> !named.contains(name)
+                        || former.choice().excluded().names().contains(name))
+                .toList();
+        if (!lost.isEmpty()) {
+            warnOnce("the columns " + lost + " of " + table.name() + " are left out from now on, but may have been"
+                    + " recorded so far, perhaps under other names. To record them, start the follower with all"
+                    + " wanted columns in --columns, and without these in --exclude");
+        }
+    }
+
+    public void warn(String message) {
+        warn(message, message);
+    }
+
+    /** Warns of each topic once a minute. */
+    private void warn(String topic, String message) {
+        if (warningPeriod.isDue()) {
+            warnedLately.clear();
+        }
+        if (warnedLately.add(topic)) {
+            reporter.warning(message);
+        }
+    }
+
+    public void warnOnce(String message) {
+        if (warnedOnce.add(message)) {
+            warn(message);
+        }
+    }
+
+    public String describe(IOException failure) {
+        return reporter.describe(failure);
+    }
+
+    public void note(String message) {
+        reporter.note(message);
+    }
+
+    /** Waits, unless the user cancels the command. */
+    public void pause(long millis) {
+        beat();
+        reporter.pause(TimeUnit.MILLISECONDS.toNanos(millis));
+    }
+
+    @Override
+    public void close() {
+        try {
+            metrics.write();
+        } catch (IOException e) {
+            warn("metrics", "cannot write the metrics: " + reporter.describe(e));
+        }
+    }
+}

@@ -1,0 +1,282 @@
+package io.blockdb.postgres.records;
+
+import io.blockdb.client.wire.JsonTree;
+import io.blockdb.client.wire.ResponseFields;
+import io.blockdb.postgres.columns.ColumnBinding;
+import io.blockdb.postgres.columns.ColumnChoice;
+import io.blockdb.postgres.columns.SourceColumn;
+import io.blockdb.postgres.source.FollowException;
+import io.blockdb.postgres.source.JsonText;
+import io.blockdb.postgres.source.SourceTable;
+import io.blockdb.postgres.source.Stamp;
+import java.io.IOException;
+import java.util.Collections;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a follower knows about one table of the ledger. It has a record of its own, so a migration writes only that.
+ *
+ * @param events whether it is an outbox
+ * @param oids PostgreSQL's tables that were followed into it, the present one first. Only an id decides where a change goes
+ * @param names the names that these have had in PostgreSQL, the present one first
+ * @param membership the id of its place in the publication. After any change of it, the log may lack changes
+ * @param stamp the newest that was read. It may be ahead of the position
+ * @param choice its numbers are those of the stamp
+ * @param awaitsRestored whether its successor is the same table after a restore, and nobody has chosen columns since
+ * @param doubt null if each record equals its row at the position, apart from appended nulls
+ */
+public record TableState(
+        boolean events,
+        List<Long> oids,
+        List<String> names,
+        Status status,
+        long membership,
+        Stamp stamp,
+        ColumnChoice choice,
+        boolean awaitsRestored,
+        @Nullable Doubt doubt) {
+
+    /** The id of a table that the present database does not have. */
+    public static final long NO_OID = 0;
+
+    /** The place of a table that was published only before a restore. */
+    private static final long LOST_MEMBERSHIP = -1;
+
+    public enum Status {
+        FOLLOWED,
+        /** It was dropped or replaced by a restore, and the ledger has its last change. A new table of its name continues it. */
+        DROPPED,
+        /** By {@code --remove}. */
+        REMOVED
+    }
+
+    /** A table that is about to be copied, perhaps in the place of a former one. */
+    public static TableState admitted(
+            SourceTable found, boolean events, ColumnChoice choice, @Nullable TableState former, Doubt.Cause cause) {
+        return new TableState(
+                events,
+                first(found.oid(), former == null ? List.of() : former.oids),
+                first(found.name(), former == null ? List.of() : former.names),
+                Status.FOLLOWED,
+                found.membership(),
+                found.stamp(),
+                choice,
+                false,
+                new Doubt(cause, 0, former == null ? found.stamp() : former.stamp, ""));
+    }
+
+    private static <T> List<T> first(T newest, List<T> older) {
+        return Stream.concat(Stream.of(newest), older.stream()).distinct().toList();
+    }
+
+    public long oid() {
+        return oids.get(0);
+    }
+
+    /** False for a table of a schema that was removed before it was ever followed. */
+    public boolean wasPublished() {
+        return status != Status.REMOVED || membership != 0;
+    }
+
+    public String sourceName() {
+        return names.get(0);
+    }
+
+    /** Whether a restore has taken its id, and this was its last name. */
+    public boolean isUnbound(String name) {
+        return oid() == NO_OID && sourceName().equals(name);
+    }
+
+    /** Takes the name and the stamp of a new reading. The caller decides whether that starts a doubt. */
+    public TableState seenAs(SourceTable found) {
+        Stamp now = found.stamp();
+        return new TableState(
+                events,
+                oids,
+                first(found.name(), names),
+                status,
+                membership,
+                now,
+                choice.learn(now.numberedColumns()),
+                awaitsRestored,
+                doubt);
+    }
+
+    /** Begins a doubt, or keeps the beginning of the present one. */
+    public TableState doubted(Doubt.Cause cause, long since) {
+        return with(
+                doubt == null
+                        ? new Doubt(cause, since, stamp, "")
+                        : new Doubt(
+                                Collections.max(List.of(cause, doubt.cause())),
+                                doubt.since(),
+                                doubt.before(),
+                                doubt.halt()));
+    }
+
+    public TableState with(@Nullable Doubt changed) {
+        return new TableState(events, oids, names, status, membership, stamp, choice, awaitsRestored, changed);
+    }
+
+    public TableState with(ColumnChoice changed) {
+        return new TableState(
+                events,
+                oids,
+                names,
+                status,
+                membership,
+                stamp,
+                changed,
+                awaitsRestored && changed.hidesSameAs(choice),
+                doubt);
+    }
+
+    /** @param ids takes the place of {@link #oids} */
+    public TableState boundTo(List<Long> ids, long place) {
+        return new TableState(events, ids, names, status, place, stamp, choice, awaitsRestored, doubt);
+    }
+
+    public TableState ended(Status end) {
+        return new TableState(
+                events, oids, names, end, membership, stamp, choice, awaitsRestored && end != Status.REMOVED, null);
+    }
+
+    /**
+     * Binds it to a restored database. If its choice of columns is in doubt there, it ends, and the table waits as its successor.
+     *
+     * @param found null if that database lacks it
+     */
+    public TableState restoredAs(@Nullable SourceTable found) {
+        // The old id of its place may now be that of another table's, which a removal would take out.
+        long place = found != null && found.membership() != 0 ? found.membership() : LOST_MEMBERSHIP;
+        TableState unbound = new TableState(
+                events,
+                List.of(NO_OID),
+                found == null ? names : first(found.name(), names),
+                status,
+                wasPublished() ? place : 0,
+                stamp,
+                choice,
+                awaitsRestored || (status == Status.FOLLOWED && !choice.isAll()),
+                doubt);
+        if (found == null) {
+            return unbound;
+        } else if (choice.isAll()) {
+            return boundTo(List.of(found.oid()), membership);
+        } else if (unbound.objectionTo(found) != null) {
+            return status == Status.FOLLOWED ? unbound.ended(Status.DROPPED) : unbound;
+        }
+        ColumnChoice bound = unbound.choiceFor(found);
+        // pg_upgrade can keep the slot. Its changes are only readable if the numbers of dropped columns stay ruled out.
+        if (doubt == null && found.stamp().numberedColumns().containsAll(stamp.numberedColumns())) {
+            bound = bound.settled(stamp.numberedColumns());
+        }
+        // The stamp keeps its names and types, so that the next reading records what else has changed.
+        return new TableState(
+                events,
+                List.of(found.oid()),
+                names,
+                status,
+                membership,
+                stamp.numberedAs(found.stamp()),
+                bound,
+                false,
+                doubt);
+    }
+
+    /** Its choice for the same table or a successor. What was left out stays out. */
+    public ColumnChoice choiceFor(SourceTable table) {
+        return table.oid() == oid()
+                ? choice.learn(table.stamp().numberedColumns())
+                : binding(table).choice();
+    }
+
+    /** The present names of the recorded columns that a choice for the same table or a successor leaves out. */
+    public List<String> columnsLostIn(SourceTable table, ColumnChoice next) {
+        if (!wasPublished()) {
+            return List.of();
+        } else if (table.oid() != oid()) {
+            return binding(table).possiblyLostBy(next);
+        }
+        List<Integer> recorded = stamp.numberedColumns().stream()
+                .filter(column -> !choice.hides(column))
+                .map(SourceColumn::number)
+                .toList();
+        return table.stamp().numberedColumns().stream()
+                .filter(column -> next.hides(column) && recorded.contains(column.number()))
+                .map(SourceColumn::name)
+                .toList();
+    }
+
+    /** Why a table may not take over its choice until a person acts; null if it may. */
+    public @Nullable FollowException objectionTo(SourceTable table) {
+        if (table.oid() == oid()) {
+            return null;
+        }
+        ColumnBinding binding = binding(table);
+        boolean listed = !choice.listed().names().isEmpty();
+        String problem = binding.doubtAboutNames(stamp.key(), table.stamp().key());
+        if (problem != null) {
+            return FollowException.refusal(
+                    problem,
+                    listed
+                            ? "Start the follower with --columns and the present names"
+                            : "Start the follower with --exclude for their new names. If they have none, start it with --columns");
+        }
+        // A rebuilt table may have any order. With the same shape, it may be a restored one with swapped names.
+        boolean sameShape = status == Status.DROPPED && stamp.hasShapeOf(table.stamp());
+        problem = awaitsRestored || sameShape ? binding.doubtAboutOrder() : null;
+        return problem == null
+                ? null
+                : FollowException.refusal(
+                        problem,
+                        "Start the follower with --exclude for that name"
+                                + ". If the chosen names are still right, run --remove --table " + table.name()
+                                + ", and add it again with " + (events ? "--events" : "--table"));
+    }
+
+    private ColumnBinding binding(SourceTable table) {
+        return new ColumnBinding(choice, stamp.numberedColumns(), table.stamp().numberedColumns());
+    }
+
+    public byte[] toJson() {
+        return JsonTree.write(json -> {
+            json.writeStringField("status", status.name().toLowerCase(Locale.ROOT));
+            json.writeBooleanField("events", events);
+            json.writeFieldName("oids");
+            json.writeRawValue(oids.toString());
+            JsonText.writeStrings(json, "names", names);
+            json.writeNumberField("membership", membership);
+            json.writeFieldName("stamp");
+            json.writeRawValue(stamp.toJson());
+            if (!choice.isAll()) {
+                json.writeFieldName("choice");
+                json.writeRawValue(choice.toJson());
+            }
+            if (awaitsRestored) {
+                json.writeBooleanField("awaits_restored", true);
+            }
+            if (doubt != null) {
+                json.writeObjectFieldStart("doubt");
+                doubt.write(json);
+                json.writeEndObject();
+            }
+        });
+    }
+
+    static TableState parse(ResponseFields json) throws IOException {
+        return new TableState(
+                json.isTrue("events"),
+                json.items("oids", Long.class),
+                json.items("names", String.class),
+                Status.valueOf(json.text("status").toUpperCase(Locale.ROOT)),
+                json.number("membership"),
+                Stamp.parse(json.object("stamp")),
+                json.has("choice") ? ColumnChoice.parse(json.object("choice")) : ColumnChoice.ALL,
+                json.isTrue("awaits_restored"),
+                json.has("doubt") ? Doubt.parse(json.object("doubt")) : null);
+    }
+}

@@ -1,0 +1,240 @@
+package io.blockdb.postgres.rows;
+
+import io.blockdb.postgres.columns.ColumnChoice;
+import io.blockdb.postgres.columns.ColumnFilter;
+import io.blockdb.postgres.columns.HashSecret;
+import io.blockdb.postgres.source.Source;
+import io.blockdb.postgres.source.SourceCatalog;
+import io.blockdb.postgres.source.SourceTable;
+import io.blockdb.postgres.source.Stamp;
+import io.blockdb.postgres.sql.SqlSession;
+import java.io.IOException;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.StringJoiner;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads a table in chunks, in the order of its key's index. It holds the table's lock only while PostgreSQL reads one chunk.
+ *
+ * <p>One request takes the lock, fills a cursor and commits. The rows are fetched afterwards. So the lock never depends on this
+ * process: a reader that stalls in the middle of a plain query would keep it beyond any time-out.
+ *
+ * <p>Threading: one thread at a time.
+ */
+public final class ChunkReader {
+
+    /** Below PostgreSQL's usual deadlock_timeout, so that the follower gives way and the application does not. */
+    private static final int LOCK_MILLIS = 100;
+
+    private static final int STATEMENT_MILLIS = 500;
+    private static final int STATEMENT_MILLIS_MAX = 60_000;
+    private static final int ROWS_MIN = 16;
+    private static final int ROWS_MAX = 20_000;
+
+    /** The commit reads the long values, and no time-out stops it. This also bounds the heap. */
+    private static final long BYTES_MAX = 6 << 20;
+
+    /** About what a cell takes in the heap beside its text. */
+    private static final int CELL_BYTES = 32;
+
+    private static final String QUERY_CANCELED = "57014";
+
+    private final Source source;
+    private final HashSecret secret;
+    private final @Nullable String snapshot;
+    private final TypeConverters types;
+    private int rows = 1_000;
+    private int statementMillis = STATEMENT_MILLIS;
+
+    /** The key of the last row that was passed; empty at the start. */
+    private List<String> after = List.of();
+
+    /** @param last whether no row follows it */
+    public record Chunk(RowFormat format, List<List<Cell>> rows, boolean last) {}
+
+    /** @param snapshot an exported one that all chunks read; null if each reads the present */
+    public ChunkReader(Source source, HashSecret secret, @Nullable String snapshot) {
+        this.source = source;
+        this.secret = secret;
+        this.snapshot = snapshot;
+        this.types = new TypeConverters(source);
+    }
+
+    /** Makes the next chunk begin after this one. Until then, the same rows are read again. */
+    public void pass(Chunk chunk) {
+        if (!chunk.rows().isEmpty()) {
+            after = chunk.format().keyTexts(chunk.rows().get(chunk.rows().size() - 1));
+        }
+    }
+
+    /**
+     * Returns null if the table is locked, too slow, or no longer as described. The result counts only if a later reading finds
+     * the same stamp: a rewritten table looks empty to an older snapshot, and enum labels are printed after the lock has ended.
+     */
+    public @Nullable Chunk read(SourceTable table, ColumnChoice choice) throws IOException, SQLException {
+        Stamp stamp = table.stamp();
+        try {
+            source.sql().execute(declaration(table));
+            ColumnFilter filter = choice.forRows(stamp.numberedColumns(), stamp.key(), secret);
+            return fetch(new RowFormat(RowFormat.columnsOf(stamp), stamp.key(), types, filter));
+        } catch (SQLException e) {
+            String state = String.valueOf(e.getSQLState());
+            boolean migrated = state.matches("42(P01|703)|3F000|22012") || hasChanged(table, e);
+            if (!migrated && !state.equals(SqlSession.LOCK_NOT_AVAILABLE) && !state.equals(QUERY_CANCELED)) {
+                throw e;
+            }
+            source.sql().execute("ROLLBACK; CLOSE ALL");
+            if (state.equals(QUERY_CANCELED)) {
+                // Planning alone can take that long with thousands of partitions. The comparison must still end.
+                statementMillis =
+                        rows > ROWS_MIN ? statementMillis : Math.min(2 * statementMillis, STATEMENT_MILLIS_MAX);
+                rows = Math.max(ROWS_MIN, rows / 8);
+            }
+            return null;
+        }
+    }
+
+    /** Runs {@link #read} in another thread. Until it is awaited, nobody may use this reader or the source's connection. */
+    public FutureTask<@Nullable Chunk> readInBackground(SourceTable table, ColumnChoice choice) {
+        FutureTask<@Nullable Chunk> task = new FutureTask<>(() -> read(table, choice));
+        Thread thread = new Thread(task, "blockdb-follow-chunk");
+        thread.setDaemon(true);
+        thread.start();
+        return task;
+    }
+
+    public static @Nullable Chunk await(FutureTask<@Nullable Chunk> task) throws IOException, SQLException {
+        try {
+            return task.get();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new CancellationException();
+        } catch (ExecutionException e) {
+            if (e.getCause() instanceof SQLException failure) {
+                throw failure;
+            } else if (e.getCause() instanceof IOException failure) {
+                throw failure;
+            }
+            throw new IllegalStateException(e.getCause());
+        }
+    }
+
+    /** A migration can break the query in many ways, such as by a key that no longer takes the last value. */
+    private boolean hasChanged(SourceTable table, SQLException failure) throws IOException, SQLException {
+        if (SqlSession.isTransient(failure)) {
+            return false;
+        }
+        source.sql().execute("ROLLBACK");
+        SourceTable now =
+                new SourceCatalog(source).read(List.of(table.oid())).tables().get(table.oid());
+        return now == null || !now.stamp().equals(table.stamp()) || now.problem() != null;
+    }
+
+    private String declaration(SourceTable table) throws SQLException {
+        Stamp stamp = table.stamp();
+        // For each column: whether its values can be long, and for the key its base type and the schema of its
+        // operators.
+        Map<String, List<String>> facts = new HashMap<>();
+        for (List<String> row : source.sql().run("""
+                SELECT attname, (attstorage <> 'p' OR attlen < 0)::text,
+                    format_type(coalesce(nullif(typbasetype, 0), atttypid), -1),
+                    (SELECT opcnamespace::regnamespace FROM pg_opclass
+                     WHERE opcintype IN (atttypid, typbasetype) AND opcdefault AND atttypid >= 16384 LIMIT 1)
+                FROM pg_attribute JOIN pg_type t ON t.oid = atttypid WHERE attrelid = ?::oid AND attnum > 0""", table.oid())) {
+            facts.put(row.get(0), row);
+        }
+        StringJoiner columns = new StringJoiner(", ");
+        StringJoiner aliases = new StringJoiner(", ");
+        StringJoiner size =
+                new StringJoiner(" + ").add(CELL_BYTES * (stamp.columns().size() + 1) + "::int8");
+        for (Stamp.Column column : stamp.columns()) {
+            String name = SqlSession.identifier(column.name());
+            columns.add(name + " AS c" + column.number());
+            aliases.add("c" + column.number());
+            if (Boolean.parseBoolean(facts(facts, column.name()).get(1))) {
+                // Only a compressed value must be read to learn its size.
+                size.add(("CASE WHEN pg_catalog.pg_column_compression(%1$s) IS NULL"
+                                + " THEN coalesce(pg_catalog.pg_column_size(%1$s), 0)"
+                                + " ELSE pg_catalog.octet_length(%1$s::text) END")
+                        .formatted(name));
+            }
+        }
+        StringJoiner order = new StringJoiner(", ");
+        StringJoiner bound = new StringJoiner(", ");
+        Set<String> path = new LinkedHashSet<>(List.of("pg_catalog"));
+        for (int i = 0; i < stamp.key().size(); i++) {
+            List<String> key = facts(facts, stamp.key().get(i));
+            order.add("t." + SqlSession.identifier(key.get(0)) + "::" + key.get(2));
+            bound.add(after.isEmpty() ? "" : SqlSession.literal(after.get(i)) + "::" + key.get(2));
+            // The > of an extension's type, such as citext, must be the one by which the index sorts.
+            path.add(key.get(3).isEmpty() ? "pg_catalog" : key.get(3));
+        }
+        // The division fails if the name has gone to another table. MOVE runs the query under the time-out, which the
+        // commit
+        // ignores. It then finds the pages in memory.
+        return """
+                BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; %1$s
+                SET LOCAL lock_timeout = %2$s; SET LOCAL statement_timeout = %3$s; SET LOCAL search_path = %4$s, pg_temp;
+                SET LOCAL work_mem = '16MB';
+                LOCK %5$s IN ACCESS SHARE MODE; SELECT 1 / (%6$s::regclass::oid = %7$s::oid)::int;
+                DECLARE chunk SCROLL CURSOR WITH HOLD FOR SELECT %8$s, total FROM (
+                    SELECT %9$s, %10$s AS size, pg_catalog.sum(%10$s) OVER (ORDER BY %11$s ROWS UNBOUNDED PRECEDING) AS total
+                    FROM %5$s t %12$s ORDER BY %11$s LIMIT %13$s) sized WHERE total - size < %14$s;
+                MOVE ALL IN chunk; MOVE ABSOLUTE 0 IN chunk; COMMIT""".formatted(
+                        snapshot == null ? "" : "SET TRANSACTION SNAPSHOT " + SqlSession.literal(snapshot) + ";",
+                        LOCK_MILLIS,
+                        statementMillis,
+                        String.join(", ", path),
+                        (table.partitioned() ? "" : "ONLY ") + table.sqlName(),
+                        SqlSession.literal(table.sqlName()),
+                        table.oid(),
+                        aliases,
+                        columns,
+                        size,
+                        order,
+                        after.isEmpty() ? "" : "WHERE (" + order + ") > (" + bound + ")",
+                        rows,
+                        BYTES_MAX);
+    }
+
+    private static List<String> facts(Map<String, List<String>> facts, String column) throws SQLException {
+        List<String> found = facts.get(column);
+        if (found == null) {
+            throw new SQLException("the column " + column + " has gone", "42703");
+        }
+        return found;
+    }
+
+    private Chunk fetch(RowFormat format) throws SQLException {
+        List<List<Cell>> fetched = new ArrayList<>();
+        long bytes = 0;
+        try (Statement statement = ((Connection) source.sql().driver()).createStatement()) {
+            statement.execute("FETCH ALL FROM chunk; CLOSE chunk");
+            for (ResultSet result = statement.getResultSet(); result.next(); ) {
+                List<Cell> row = new ArrayList<>(format.width());
+                for (int i = 1; i <= format.width(); i++) {
+                    row.add(Cell.of(result.getString(i)));
+                }
+                fetched.add(row);
+                bytes = result.getLong(format.width() + 1);
+            }
+        }
+        boolean full = bytes >= BYTES_MAX;
+        Chunk chunk = new Chunk(format, fetched, !full && fetched.size() < rows);
+        // PostgreSQL measures every row up to the limit, so that should not be far above what fits.
+        rows = Math.max(ROWS_MIN, Math.min(ROWS_MAX, full ? fetched.size() + 1 : 4 * rows));
+        return chunk;
+    }
+}

@@ -1,0 +1,277 @@
+package io.blockdb.postgres.rows;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.blockdb.postgres.sql.SqlSession;
+import java.io.DataInput;
+import java.io.DataOutput;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** A message of PostgreSQL's plugin pgoutput, in version 1 of its protocol. */
+public sealed interface LogMessage {
+
+    int CONTEXT_BYTES_MAX = 64 << 10;
+
+    /** PostgreSQL counts time from the year 2000. */
+    long EPOCH_MICROS = 946_684_800_000_000L;
+
+    /** @param lsn where the transaction's commit begins. It identifies the transaction, as no LSN of a row does */
+    record Begin(long lsn, long micros, long xid) implements LogMessage {}
+
+    record Commit(long endLsn) implements LogMessage {}
+
+    /** Between transactions: all commits before an LSN have been sent. */
+    record Keepalive(long lsn) implements LogMessage {}
+
+    /** @param identity the columns that the log has of an old row */
+    record Relation(long oid, boolean fullIdentity, List<RowFormat.Column> columns, Set<String> identity)
+            implements LogMessage {}
+
+    /**
+     * A user's type that the next relation has.
+     *
+     * @param builtIn the name of the type, or for a domain of its base type, if that is PostgreSQL's own; otherwise empty
+     */
+    record Type(long oid, String builtIn) implements LogMessage {}
+
+    /**
+     * An insert, update or delete.
+     *
+     * @param before at least the old key; empty for an insert
+     * @param after empty for a delete
+     */
+    record Change(long relation, List<Cell> before, List<Cell> after) implements LogMessage {}
+
+    record Truncate(List<Long> relations) implements LogMessage {}
+
+    /** What the application says about its transaction. */
+    record Context(String text) implements LogMessage {}
+
+    /** A message for BlockDB that the application has sent as not transactional. The log does not say which transaction it means. */
+    record NonTransactional() implements LogMessage {}
+
+    /** About what it takes in the heap. */
+    default long weight() {
+        long weight = this instanceof Context context ? context.text().length() : 0;
+        if (this instanceof Change change) {
+            for (List<Cell> row : List.of(change.before(), change.after())) {
+                for (Cell cell : row) {
+                    weight += 16 + cell.text().length();
+                }
+            }
+        }
+        return weight;
+    }
+
+    /** Writes a message from inside a transaction for {@link #readFrom}. These bytes do not outlive the process. */
+    default void writeTo(DataOutput out) throws IOException {
+        if (this instanceof Change change) {
+            out.writeByte('U');
+            out.writeLong(change.relation());
+            writeRow(out, change.before());
+            writeRow(out, change.after());
+        } else if (this instanceof Context context) {
+            out.writeByte('M');
+            writeText(out, context.text());
+        } else if (this instanceof Relation relation) {
+            out.writeByte('R');
+            out.writeInt(relation.columns().size());
+            for (RowFormat.Column column : relation.columns()) {
+                writeText(out, column.name());
+                out.writeLong(column.type());
+                out.writeBoolean(relation.identity().contains(column.name()));
+            }
+            out.writeLong(relation.oid());
+            out.writeBoolean(relation.fullIdentity());
+        } else if (this instanceof Type type) {
+            out.writeByte('Y');
+            out.writeLong(type.oid());
+            writeText(out, type.builtIn());
+        } else if (this instanceof Truncate truncate) {
+            out.writeByte('T');
+            out.writeInt(truncate.relations().size());
+            for (long relation : truncate.relations()) {
+                out.writeLong(relation);
+            }
+        } else {
+            out.writeByte('C');
+            out.writeLong(((Commit) this).endLsn());
+        }
+    }
+
+    static LogMessage readFrom(DataInput in) throws IOException {
+        char type = (char) in.readByte();
+        return switch (type) {
+            case 'U' -> new Change(in.readLong(), readRow(in), readRow(in));
+            case 'M' -> new Context(readText(in));
+            case 'R' -> readRelation(in);
+            case 'Y' -> new Type(in.readLong(), readText(in));
+            case 'T' -> readTruncate(in);
+            case 'C' -> new Commit(in.readLong());
+            default -> throw new IOException("expected a message in the temporary file, found the type " + (int) type);
+        };
+    }
+
+    private static Relation readRelation(DataInput in) throws IOException {
+        List<RowFormat.Column> columns = new ArrayList<>();
+        Set<String> identity = new HashSet<>();
+        for (int left = in.readInt(); left > 0; left--) {
+            String name = readText(in);
+            columns.add(new RowFormat.Column(name, in.readLong()));
+            if (in.readBoolean()) {
+                identity.add(name);
+            }
+        }
+        return new Relation(in.readLong(), in.readBoolean(), columns, identity);
+    }
+
+    private static Truncate readTruncate(DataInput in) throws IOException {
+        List<Long> relations = new ArrayList<>();
+        for (int left = in.readInt(); left > 0; left--) {
+            relations.add(in.readLong());
+        }
+        return new Truncate(relations);
+    }
+
+    @SuppressWarnings("EnumOrdinal") // Only this process reads the number.
+    private static void writeRow(DataOutput out, List<Cell> row) throws IOException {
+        out.writeShort(row.size());
+        for (Cell cell : row) {
+            out.writeByte(cell.kind().ordinal());
+            writeText(out, cell.text());
+        }
+    }
+
+    private static List<Cell> readRow(DataInput in) throws IOException {
+        Cell.Kind[] kinds = Cell.Kind.values();
+        List<Cell> row = new ArrayList<>();
+        for (int left = in.readShort(); left > 0; left--) {
+            row.add(new Cell(kinds[in.readByte()], readText(in)));
+        }
+        return row;
+    }
+
+    private static void writeText(DataOutput out, String text) throws IOException {
+        byte[] utf8 = text.getBytes(UTF_8);
+        out.writeInt(utf8.length);
+        out.write(utf8);
+    }
+
+    private static String readText(DataInput in) throws IOException {
+        byte[] utf8 = new byte[in.readInt()];
+        in.readFully(utf8);
+        return new String(utf8, UTF_8);
+    }
+
+    /** Returns null for a message that means nothing to a follower. */
+    static @Nullable LogMessage decode(ByteBuffer in) throws SQLException {
+        char type = (char) in.get();
+        return switch (type) {
+            case 'B' -> new Begin(in.getLong(), in.getLong() + EPOCH_MICROS, id(in));
+            case 'C' -> new Commit(in.getLong(in.position() + 1 + Long.BYTES));
+            case 'R' -> relation(in);
+            case 'I', 'U', 'D' -> change(type, in);
+            case 'T' -> truncate(in);
+            case 'M' -> context(in);
+            case 'Y' -> type(in);
+            case 'O' -> null;
+            default -> throw new SQLException("expected a message of pgoutput, found the type " + (int) type);
+        };
+    }
+
+    private static Relation relation(ByteBuffer in) {
+        long oid = id(in);
+        string(in); // its schema
+        string(in); // its name
+        boolean full = in.get() == 'f';
+        List<RowFormat.Column> columns = new ArrayList<>();
+        Set<String> identity = new HashSet<>();
+        for (int left = in.getShort(); left > 0; left--) {
+            boolean identifies = (in.get() & 1) != 0;
+            RowFormat.Column column = new RowFormat.Column(string(in), id(in));
+            in.getInt(); // the type's modifier
+            columns.add(column);
+            if (identifies) {
+                identity.add(column.name());
+            }
+        }
+        return new Relation(oid, full, columns, identity);
+    }
+
+    private static Type type(ByteBuffer in) {
+        long oid = id(in);
+        boolean builtIn = string(in).isEmpty();
+        return new Type(oid, builtIn ? string(in) : "");
+    }
+
+    private static Change change(char type, ByteBuffer in) {
+        long relation = id(in);
+        List<Cell> first = tuple(in);
+        if (!in.hasRemaining()) {
+            return new Change(relation, type == 'I' ? List.of() : first, type == 'D' ? List.of() : first);
+        }
+        List<Cell> after = tuple(in);
+        for (int i = 0; i < after.size(); i++) {
+            // In an old row, NULL also stands for a column outside the identity.
+            if (after.get(i).kind() == Cell.Kind.UNCHANGED && first.get(i).kind() != Cell.Kind.NULL) {
+                after.set(i, first.get(i));
+            }
+        }
+        return new Change(relation, first, after);
+    }
+
+    private static List<Cell> tuple(ByteBuffer in) {
+        in.get(); // whether it is new, old or a key
+        List<Cell> cells = new ArrayList<>();
+        for (int left = in.getShort(); left > 0; left--) {
+            byte kind = in.get();
+            if (kind == 't') {
+                int length = in.getInt();
+                cells.add(Cell.of(in.array(), in.arrayOffset() + in.position(), length));
+                in.position(in.position() + length);
+            } else {
+                cells.add(kind == 'u' ? Cell.UNCHANGED : Cell.NULL);
+            }
+        }
+        return cells;
+    }
+
+    private static Truncate truncate(ByteBuffer in) {
+        int count = in.getInt();
+        in.get(); // its options
+        return new Truncate(Stream.generate(() -> id(in)).limit(count).toList());
+    }
+
+    private static @Nullable LogMessage context(ByteBuffer in) {
+        boolean transactional = (in.get() & 1) != 0;
+        in.getLong(); // its LSN
+        if (!string(in).equals("blockdb")) {
+            return null;
+        } else if (!transactional) {
+            return new NonTransactional();
+        }
+        int length = Math.min(in.getInt(), CONTEXT_BYTES_MAX);
+        return new Context(new String(in.array(), in.arrayOffset() + in.position(), length, UTF_8));
+    }
+
+    private static long id(ByteBuffer in) {
+        return Integer.toUnsignedLong(in.getInt());
+    }
+
+    private static String string(ByteBuffer in) {
+        int from = in.position();
+        int length = 0;
+        while (in.get() != 0) {
+            length++;
+        }
+        return new String(in.array(), in.arrayOffset() + from, Math.min(length, SqlSession.NAME_BYTES_MAX), UTF_8);
+    }
+}

@@ -1,0 +1,248 @@
+package io.blockdb.postgres.setup;
+
+import io.blockdb.base.TableName;
+import io.blockdb.postgres.changes.StampWatcher;
+import io.blockdb.postgres.ledger.LedgerWriter;
+import io.blockdb.postgres.progress.FollowProgress;
+import io.blockdb.postgres.records.Doubt;
+import io.blockdb.postgres.records.FollowState;
+import io.blockdb.postgres.records.Part;
+import io.blockdb.postgres.records.Position;
+import io.blockdb.postgres.records.TableState;
+import io.blockdb.postgres.records.Takeover;
+import io.blockdb.postgres.source.FollowException;
+import io.blockdb.postgres.source.JsonText;
+import io.blockdb.postgres.source.Publication;
+import io.blockdb.postgres.source.Source;
+import io.blockdb.postgres.source.SourceCatalog;
+import io.blockdb.postgres.source.SourceTable;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** Makes both databases ready, and stores a position from which the follower can go on. */
+public record FollowSetup(Source source, LedgerWriter writer, TableAdmission admission, FollowProgress progress) {
+
+    /**
+     * Afterwards the slot continues the stored position.
+     *
+     * @param repair whether to record a gap where there is one, and to compare all tables
+     * @param unreadable why the stream could not use the slot; null if it has not tried
+     */
+    public void prepare(boolean repair, @Nullable String unreadable) throws IOException, SQLException {
+        source.requireSettings();
+        Source.Identity identity = source.identity();
+        Position position = writer.hasPosition() ? writer.position() : Position.first(FollowState.first(identity));
+        String lost = unreadable;
+        if (lost == null) {
+            try {
+                requireLog(source, writer.hasPosition(), identity, position);
+            } catch (FollowException e) {
+                if (!repair || !e.isLogLost()) {
+                    throw e;
+                }
+                lost = e.problem();
+            }
+        }
+        FollowState state = withoutUnusedNumbers(position.state());
+        if (!identity.system().equals(state.identity().system())
+                || identity.database() != state.identity().database()) {
+            state = rebind(state);
+        } else if (lost != null) {
+            state = rebindColumns(state, unreadable != null || !hasHistory(identity, position));
+        }
+        state = takeOver(source, writer, progress, state);
+        boolean restarting = repair || position.lsn() == 0;
+        Set<String> gaps = new LinkedHashSet<>(lost == null ? List.of() : List.of(lost));
+        if (restarting && position.lsn() != 0 && lost == null) {
+            SourceCatalog.Reading reading = new SourceCatalog(source).read(state.oids(state.followed()));
+            gaps.addAll(StampWatcher.findGaps(state, state.followed(), reading).values());
+        }
+        if (restarting) {
+            state = republish(state, gaps.isEmpty() ? Doubt.Cause.REPAIR : Doubt.Cause.GAP, position);
+        }
+        state = admission.admitNamed(state).with(identity);
+        if (restarting) {
+            state = state.with(new SourceCatalog(source).read(List.of()).publication());
+        }
+        if (gaps.isEmpty()) {
+            writer.store(position.with(state));
+        } else {
+            Position start = unreadable != null
+                    ? position.restartedAt(0)
+                    : lost != null ? salvage(identity, position) : position;
+            writer.recordGap(start.with(state), String.join("; ", gaps));
+        }
+        if (writer.position().lsn() == 0) {
+            createSlot();
+        }
+    }
+
+    /** Throws unless the slot continues a position. The position is stored before the slot is made. */
+    public static void requireLog(Source source, boolean stored, Source.Identity identity, Position position)
+            throws IOException, SQLException {
+        if (!stored && source.slot() != null) {
+            throw FollowException.lostLog("the slot " + source.name().inSource()
+                    + " exists, but this ledger has never read it (a second ledger needs its own --name)");
+        }
+        if (position.lsn() != 0) {
+            source.requireHistory(identity, position.state().identity(), position.lsn());
+            source.requireSlot(source.name().inSource(), position.lsn());
+            new Publication(source).requireSame(position.state().publication());
+        }
+    }
+
+    /** Switches the stored state of 0.3.0 to this release's. Any other state is returned as it is. */
+    public static FollowState takeOver(Source source, LedgerWriter writer, FollowProgress progress, FollowState state)
+            throws IOException, SQLException {
+        if (!state.legacy()) {
+            return state;
+        }
+        writer.record(Takeover.convert(source, state), Part.TAKEOVER, Map.of("from", JsonText.quote("0.3.0")));
+        progress.note("took over from release 0.3.0, which cannot continue this ledger any more");
+        return writer.state();
+    }
+
+    /**
+     * Release 0.4.0 could keep the numbers of columns across a restore. A table in doubt is left alone, because its choice may be
+     * newer than its stamp.
+     */
+    private static FollowState withoutUnusedNumbers(FollowState state) {
+        Map<TableName, TableState> corrected = new TreeMap<>();
+        for (TableName name : state.select(table -> table.doubt() == null)) {
+            TableState table = state.table(name);
+            corrected.put(name, table.with(table.choice().upTo(table.stamp().lastNumber())));
+        }
+        return state.with(corrected);
+    }
+
+    /**
+     * Finds the tables in another database. {@code pg_upgrade} keeps their ids. A restored dump keeps only their names. An old id
+     * may then be that of any table, even of the same one with other numbers for its columns.
+     */
+    private FollowState rebind(FollowState state) throws IOException, SQLException {
+        SourceCatalog catalog = new SourceCatalog(source);
+        // A followed table comes first, because it may have the last name of a removed one.
+        List<TableName> sought = new ArrayList<>(state.followed());
+        sought.addAll(state.select(table -> table.status() == TableState.Status.REMOVED));
+        Map<String, Long> named = catalog.resolve(
+                sought.stream().map(name -> state.table(name).sourceName()).toList());
+        Map<Long, SourceTable> byName =
+                new HashMap<>(catalog.read(named.values()).tables());
+        Map<Long, SourceTable> byOid =
+                new HashMap<>(catalog.read(state.oids(sought)).tables());
+        byOid.keySet().removeAll(byName.keySet());
+        Map<TableName, TableState> rebound = new TreeMap<>();
+        for (TableName name : sought) {
+            TableState table = state.table(name);
+            SourceTable found = byName.remove(named.getOrDefault(table.sourceName(), TableState.NO_OID));
+            SourceTable same = byOid.remove(table.oid());
+            boolean renamed = found == null
+                    && same != null
+                    && (same.membership() != 0) == (table.status() == TableState.Status.FOLLOWED)
+                    && same.stamp().resembles(table.stamp());
+            rebound.put(name, restore(table, renamed ? same : found));
+        }
+        state.select(table -> table.status() == TableState.Status.DROPPED)
+                .forEach(name -> rebound.put(name, state.table(name).restoredAs(null)));
+        return state.with(rebound);
+    }
+
+    /**
+     * A database that went back in time keeps its tables, but gives out the numbers of the lost columns again.
+     *
+     * @param rewound whether the log shows that. Otherwise only a table that has lost numbers does
+     */
+    private FollowState rebindColumns(FollowState state, boolean rewound) throws IOException, SQLException {
+        List<TableName> chosen = state.select(table ->
+                table.status() != TableState.Status.DROPPED && !table.choice().isAll());
+        Map<Long, SourceTable> tables =
+                new SourceCatalog(source).read(state.oids(chosen)).tables();
+        Map<TableName, TableState> rebound = new TreeMap<>();
+        for (TableName name : chosen) {
+            TableState table = state.table(name);
+            SourceTable found = tables.get(table.oid());
+            if (found != null
+                    && (rewound || found.stamp().lastNumber() < table.stamp().lastNumber())) {
+                rebound.put(name, restore(table, found));
+            }
+        }
+        return state.with(rebound);
+    }
+
+    private TableState restore(TableState table, @Nullable SourceTable found) {
+        TableState restored = table.restoredAs(found);
+        if (found != null && restored.status() == TableState.Status.FOLLOWED) {
+            // Even under the same id, the columns may have other numbers.
+            TableState unbound = table.restoredAs(null);
+            progress.warnOfLostColumns(unbound, found, restored.choice(), Set.of());
+        }
+        return restored;
+    }
+
+    /** Corrects the publication of the tables that are followed already, and puts all of them in doubt. */
+    private FollowState republish(FollowState state, Doubt.Cause cause, Position position)
+            throws IOException, SQLException {
+        SourceCatalog catalog = new SourceCatalog(source);
+        List<TableName> followed = state.followed();
+        Collection<SourceTable> tables =
+                catalog.read(state.oids(followed)).tables().values();
+        for (SourceTable table : tables) {
+            if (table.membership() == 0 && table.problem() != null) {
+                throw table.problem();
+            }
+        }
+        // The slot needs the publication even if all tables wait.
+        if (!state.select(table -> table.status() != TableState.Status.REMOVED).isEmpty()) {
+            new Publication(source).publish(tables, List.of(), true);
+        }
+        Map<Long, SourceTable> published = catalog.read(state.oids(followed)).tables();
+        Map<TableName, TableState> doubted = new TreeMap<>();
+        for (TableName name : followed) {
+            TableState table = state.table(name).doubted(cause, StampWatcher.since(position));
+            SourceTable found = published.get(table.oid());
+            doubted.put(name, found == null ? table : table.boundTo(table.oids(), found.membership()));
+        }
+        return state.with(doubted);
+    }
+
+    /**
+     * Where to go on after a gap. A slot at or beyond the position has changes that the ledger lacks, with their users, so it
+     * is kept. One that is behind in another history would repeat changes, and is replaced.
+     */
+    private Position salvage(Source.Identity identity, Position position) throws SQLException {
+        Source.Slot slot = source.slot();
+        if (slot == null || slot.lost() || slot.confirmed() == 0) {
+            return position.restartedAt(0);
+        } else if (slot.confirmed() > position.lsn()) {
+            return position.restartedAt(slot.confirmed());
+        } else if (slot.confirmed() == position.lsn()) {
+            return position;
+        }
+        return hasHistory(identity, position) ? position : position.restartedAt(0);
+    }
+
+    private boolean hasHistory(Source.Identity identity, Position position) throws SQLException {
+        try {
+            source.requireHistory(identity, position.state().identity(), position.lsn());
+            return true;
+        } catch (FollowException otherHistory) {
+            return false;
+        }
+    }
+
+    private void createSlot() throws IOException, SQLException {
+        // The ledger has nothing from a slot whose creation was interrupted, or which a repair has given up.
+        source.dropSlot();
+        writer.store(writer.position().advancedTo(SourceSnapshot.createSlot(source, progress)));
+        progress.watchSlot(source);
+    }
+}

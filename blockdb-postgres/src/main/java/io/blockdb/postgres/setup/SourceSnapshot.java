@@ -1,0 +1,79 @@
+package io.blockdb.postgres.setup;
+
+import io.blockdb.postgres.progress.FollowProgress;
+import io.blockdb.postgres.source.Source;
+import io.blockdb.postgres.sql.SqlSession;
+import java.sql.SQLException;
+import java.util.List;
+
+/**
+ * The source with exactly the commits before one LSN, for a check. It holds no lock on any table: each chunk imports it.
+ *
+ * <p>Only a new slot ties a snapshot to an LSN. Its creation waits for the open writers of all databases, so the follower
+ * needs no snapshot, and creates a slot only once.
+ */
+public final class SourceSnapshot implements AutoCloseable {
+
+    private static final int FAILOVER_VERSION = 17;
+
+    private final SqlSession sql;
+    private final long lsn;
+    private final String name;
+
+    public SourceSnapshot(Source source, FollowProgress progress) throws SQLException {
+        announceWait(source, "the snapshot", progress);
+        sql = source.connect();
+        try (SqlSession replication = source.connectForReplication()) {
+            List<String> slot = replication
+                    .run("CREATE_REPLICATION_SLOT " + Source.temporarySlotName()
+                            + " TEMPORARY LOGICAL pgoutput EXPORT_SNAPSHOT")
+                    .get(0);
+            lsn = Source.lsn(slot.get(1));
+            sql.execute("BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SET TRANSACTION SNAPSHOT "
+                    + SqlSession.literal(slot.get(2)));
+            // Exported again, it outlives the slot.
+            name = sql.value("SELECT pg_export_snapshot()");
+            replication.execute("DROP_REPLICATION_SLOT " + slot.get(0));
+        } catch (SQLException | RuntimeException e) {
+            sql.close();
+            throw e;
+        }
+    }
+
+    /** Creates the follower's own slot, and returns where it begins. */
+    static long createSlot(Source source, FollowProgress progress) throws SQLException {
+        announceWait(source, "the new slot", progress);
+        try (SqlSession replication = source.connectForReplication()) {
+            return Source.lsn(replication
+                    .run("CREATE_REPLICATION_SLOT " + source.name().inSource() + " LOGICAL pgoutput "
+                            + (source.version() >= FAILOVER_VERSION
+                                    ? "(SNAPSHOT 'nothing', FAILOVER)"
+                                    : "NOEXPORT_SNAPSHOT"))
+                    .get(0)
+                    .get(1));
+        }
+    }
+
+    private static void announceWait(Source source, String subject, FollowProgress progress) throws SQLException {
+        String old = source.sql().value("""
+                SELECT string_agg(pid::text, ', ') FROM pg_stat_activity
+                WHERE backend_xid IS NOT NULL AND coalesce(xact_start < now() - interval '1 second', true)""");
+        if (!old.isEmpty()) {
+            progress.note(subject + " waits for the open transactions of PostgreSQL's processes " + old);
+        }
+    }
+
+    public long lsn() {
+        return lsn;
+    }
+
+    /** For {@code SET TRANSACTION SNAPSHOT}. */
+    public String name() {
+        return name;
+    }
+
+    @Override
+    public void close() throws SQLException {
+        sql.close();
+    }
+}

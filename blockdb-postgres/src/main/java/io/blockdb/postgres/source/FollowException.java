@@ -1,0 +1,69 @@
+package io.blockdb.postgres.source;
+
+import java.util.List;
+
+/** The follower cannot go on until a person acts. */
+public final class FollowException extends RuntimeException {
+
+    private static final long serialVersionUID = 1L;
+
+    private final boolean refusal;
+    private final boolean logLost;
+    private final String problem;
+    private final String[] statements;
+
+    private FollowException(boolean refusal, boolean logLost, String problem, String cure, String... statements) {
+        super(problem + ". " + cure);
+        this.refusal = refusal;
+        this.logLost = logLost;
+        this.problem = problem;
+        this.statements = statements;
+    }
+
+    /** Something cannot be followed as it is set up. */
+    public static FollowException refusal(String problem, String cure, String... statements) {
+        return new FollowException(true, false, problem, cure, statements);
+    }
+
+    /** The slot does not continue the ledger. */
+    public static FollowException lostLog(String problem) {
+        return new FollowException(
+                false,
+                true,
+                problem,
+                "Changes may be missing. If both addresses are right, run follow with --repair: it records the gap,"
+                        + " makes the records equal to the rows, and goes on");
+    }
+
+    /** The slot is sound, but the log may lack changes. */
+    public static FollowException needsRepair(String problem) {
+        return new FollowException(
+                false,
+                false,
+                problem,
+                "Run follow with --repair: it records that, makes the records equal to the rows, and goes on");
+    }
+
+    public boolean isLogLost() {
+        return logLost;
+    }
+
+    public String problem() {
+        return problem;
+    }
+
+    /** The message with its statements in one line, for a warning. */
+    public String withStatements() {
+        return getMessage() + (statements.length == 0 ? "" : ": " + String.join(" ", statements));
+    }
+
+    /** Whether the set-up is at fault. Otherwise the history may lack changes. */
+    public boolean isRefusal() {
+        return refusal;
+    }
+
+    /** What a person should run. */
+    public List<String> statements() {
+        return List.of(statements);
+    }
+}

@@ -1,0 +1,147 @@
+package io.blockdb.postgres.source;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.StreamReadConstraints;
+import java.io.IOException;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.StringJoiner;
+import org.jspecify.annotations.Nullable;
+
+/** Works on JSON as text, so that numbers keep their digits. */
+public final class JsonText {
+
+    /** Searches must be able to read the record around a value. */
+    private static final int DEPTH_MAX = 200;
+
+    private static final JsonFactory JSON = JsonFactory.builder()
+            .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
+            .streamReadConstraints(StreamReadConstraints.builder()
+                    .maxNumberLength(Integer.MAX_VALUE)
+                    .maxNameLength(Integer.MAX_VALUE)
+                    .build())
+            .build();
+
+    private JsonText() {}
+
+    public static String quote(String text) {
+        int plain = 0;
+        while (plain < text.length() && !needsEscape(text.charAt(plain))) {
+            plain++;
+        }
+        if (plain == text.length()) {
+            return '"' + text + '"';
+        }
+        StringBuilder json = new StringBuilder(text.length() + 16).append('"');
+        text.codePoints().forEach(point -> {
+            int brief = "\"\\\n\r\t".indexOf(point);
+            if (brief >= 0) {
+                json.append('\\').append("\"\\nrt".charAt(brief));
+            } else if (needsEscape(point)) {
+                json.append("\\u").append(HexFormat.of().toHexDigits((char) point));
+            } else {
+                json.appendCodePoint(point);
+            }
+        });
+        return json.append('"').toString();
+    }
+
+    private static boolean needsEscape(int point) {
+        return point < ' '
+                || point == '"'
+                || point == '\\'
+                || (point >= Character.MIN_SURROGATE && point <= Character.MAX_SURROGATE);
+    }
+
+    /** Removes blanks, and all but the last of duplicate fields. What is not JSON, or is too deep, becomes a string. */
+    public static String normalize(String text) {
+        try (JsonParser parser = JSON.createParser(text)) {
+            String json = parser.nextToken() == null ? null : value(parser, DEPTH_MAX);
+            return json != null && parser.nextToken() == null ? json : quote(text);
+        } catch (IOException notJson) {
+            return quote(text);
+        }
+    }
+
+    /** The JSON of each field of an object. Anything else has no fields. */
+    public static Map<String, String> fields(byte @Nullable [] object) {
+        try (JsonParser parser = JSON.createParser(object == null ? "" : new String(object, UTF_8))) {
+            return parser.nextToken() == JsonToken.START_OBJECT ? fields(parser, 2 * DEPTH_MAX) : Map.of();
+        } catch (IOException notJson) {
+            return Map.of();
+        }
+    }
+
+    private static Map<String, String> fields(JsonParser parser, int depthLeft) throws IOException {
+        Map<String, String> fields = new LinkedHashMap<>();
+        while (parser.nextToken() != JsonToken.END_OBJECT) {
+            String name = parser.currentName();
+            parser.nextToken();
+            fields.put(name, value(parser, depthLeft - 1));
+        }
+        return fields;
+    }
+
+    /** How many fields an object has, without building them. Anything else has none. */
+    public static int countFields(byte[] object) {
+        try (JsonParser parser = JSON.createParser(object)) {
+            int count = 0;
+            for (boolean isObject = parser.nextToken() == JsonToken.START_OBJECT;
+                    isObject && parser.nextToken() == JsonToken.FIELD_NAME;
+                    count++) {
+                parser.nextToken();
+                parser.skipChildren();
+            }
+            return count;
+        } catch (IOException notJson) {
+            return 0;
+        }
+    }
+
+    /** The text of a JSON string or number; otherwise null. */
+    static @Nullable String scalar(@Nullable String json) throws IOException {
+        if (json == null) {
+            return null;
+        }
+        try (JsonParser parser = JSON.createParser(json)) {
+            JsonToken token = parser.nextToken();
+            return token == JsonToken.VALUE_STRING || token.isNumeric() ? parser.getText() : null;
+        }
+    }
+
+    public static void writeStrings(JsonGenerator json, String field, List<String> texts) throws IOException {
+        json.writeFieldName(field);
+        json.writeArray(texts.toArray(String[]::new), 0, texts.size());
+    }
+
+    public static String object(Map<String, String> fields) {
+        StringJoiner object = new StringJoiner(",", "{", "}");
+        fields.forEach((name, json) -> object.add(quote(name) + ':' + json));
+        return object.toString();
+    }
+
+    private static String value(JsonParser parser, int depthLeft) throws IOException {
+        if (depthLeft < 0) {
+            throw new IOException("nested too deeply");
+        }
+        return switch (parser.currentToken()) {
+            case START_OBJECT -> object(fields(parser, depthLeft));
+            case START_ARRAY -> {
+                StringBuilder array = new StringBuilder("[");
+                while (parser.nextToken() != JsonToken.END_ARRAY) {
+                    array.append(array.length() > 1 ? "," : "").append(value(parser, depthLeft - 1));
+                }
+                yield array.append(']').toString();
+            }
+            case VALUE_STRING -> quote(parser.getText());
+            default -> parser.getText();
+        };
+    }
+}

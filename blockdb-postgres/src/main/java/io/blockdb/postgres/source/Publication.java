@@ -1,0 +1,132 @@
+package io.blockdb.postgres.source;
+
+import io.blockdb.postgres.sql.SqlSession;
+import java.sql.SQLException;
+import java.util.Collection;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The publication of a follower: the list of the tables whose changes PostgreSQL sends. */
+public record Publication(Source source) {
+
+    /**
+     * The publication's row in the catalog.
+     *
+     * @param oid 0 if there is none
+     * @param version changes with its options, its owner or its name, even if the change is undone
+     */
+    public record Version(long oid, long version, long owner) {
+
+        public static final Version NONE = new Version(0, 0, 0);
+
+        /** A new owner explains a new version. Otherwise the options may have left changes out for a while. */
+        public boolean isContinuedBy(Version later) {
+            return oid == later.oid && (version == later.version || (owner != 0 && owner != later.owner));
+        }
+    }
+
+    private String name() {
+        return source.name().inSource();
+    }
+
+    /** Its id, or 0 if it does not exist. */
+    public long oid() throws SQLException {
+        return Long.parseLong(
+                source.sql().value("SELECT coalesce(max(oid), 0) FROM pg_publication WHERE pubname = ?", name()));
+    }
+
+    /** A slot cannot read the log of a time without its publication. */
+    public void requireSame(Version known) throws SQLException {
+        if (oid() != known.oid()) {
+            throw dropped();
+        }
+    }
+
+    public FollowException dropped() {
+        return FollowException.lostLog("the publication " + name() + " was dropped");
+    }
+
+    /**
+     * Creates it or adds tables.
+     *
+     * @param others the tables that are followed already
+     * @param correct whether to correct a publication that leaves changes out. Otherwise it is refused
+     */
+    public void publish(Collection<SourceTable> tables, Collection<SourceTable> others, boolean correct)
+            throws SQLException {
+        String all = list(Stream.concat(others.stream(), tables.stream()).toList());
+        String options = "(publish = 'insert, update, delete, truncate', publish_via_partition_root = true"
+                + (source.version() >= SourceCatalog.GENERATED_COLUMNS_VERSION
+                        ? ", publish_generated_columns = stored);"
+                        : ");");
+        String create =
+                "CREATE PUBLICATION " + name() + (all.isEmpty() ? "" : " FOR TABLE " + all) + " WITH " + options;
+        String alter = "ALTER PUBLICATION " + name();
+        String subject = "the publication " + name();
+        switch (source.sql().value("""
+                SELECT CASE WHEN puballtables THEN 'all'
+                    WHEN NOT (pubinsert AND pubupdate AND pubdelete AND pubtruncate AND pubviaroot)
+                        OR to_jsonb(p) ->> 'pubgencols' = 'n' THEN 'options'
+                    WHEN EXISTS (SELECT FROM pg_publication_rel r WHERE prpubid = p.oid
+                        AND coalesce(to_jsonb(r) ->> 'prqual', to_jsonb(r) ->> 'prattrs') IS NOT NULL) THEN 'filters'
+                    ELSE 'sound' END
+                FROM pg_publication p WHERE pubname = ?""", name())) {
+            case "" -> execute(create);
+            case "all" ->
+                throw FollowException.refusal(
+                        subject + " must list its tables", "Run", "DROP PUBLICATION " + name() + ";", create);
+            case "options" -> {
+                mend(correct, subject + " leaves changes out", alter + " SET " + options);
+                publish(tables, others, correct);
+            }
+            case "filters" ->
+                mend(correct, subject + " has a row filter or a list of columns", alter + " SET TABLE " + all + ";");
+            default -> {
+                String missing = list(
+                        tables.stream().filter(table -> table.membership() == 0).toList());
+                if (!missing.isEmpty()) {
+                    execute(alter + " ADD TABLE " + missing + ";");
+                }
+            }
+        }
+    }
+
+    private void mend(boolean correct, String problem, String statement) throws SQLException {
+        if (!correct) {
+            throw FollowException.refusal(problem, "Run", statement);
+        }
+        execute(statement);
+    }
+
+    private static String list(List<SourceTable> tables) {
+        return tables.stream().map(SourceTable::sqlName).collect(Collectors.joining(", "));
+    }
+
+    /** Removes a table, whatever its name is now. */
+    public void remove(long membership) throws SQLException {
+        String table =
+                source.sql().value("SELECT prrelid::regclass FROM pg_publication_rel WHERE oid = ?::oid", membership);
+        if (!table.isEmpty()) {
+            execute("ALTER PUBLICATION " + name() + " DROP TABLE ONLY " + table + ";");
+        }
+    }
+
+    public void drop() throws SQLException {
+        execute("DROP PUBLICATION IF EXISTS " + name() + ";");
+    }
+
+    private void execute(String statement) throws SQLException {
+        try {
+            source.sql().execute(statement);
+        } catch (SQLException e) {
+            if (Source.NO_PRIVILEGE.equals(e.getSQLState()) || "25006".equals(e.getSQLState())) {
+                throw FollowException.refusal(
+                        "this user cannot change the publication: " + SqlSession.message(e),
+                        "Let an admin run",
+                        statement);
+            }
+            throw e;
+        }
+    }
+}

@@ -1,0 +1,305 @@
+package io.blockdb.postgres.source;
+
+import io.blockdb.postgres.sql.PostgresUrl;
+import io.blockdb.postgres.sql.SqlSession;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Locale;
+import java.util.UUID;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.postgresql.replication.LogSequenceNumber;
+
+/** The followed PostgreSQL database: its connections, its identity and its slots. Each connection has a deadline. */
+public final class Source implements AutoCloseable {
+
+    public static final String CONNECTION_FAILURE = "08006";
+    static final String NO_PRIVILEGE = "42501";
+
+    private static final int VERSION_MIN = 14;
+
+    /**
+     * Values must have the same text on every connection, and no limit for applications may end a long copy. Chunks and stamps
+     * must use their indexes, whatever the statistics say.
+     */
+    private static final String SETTINGS = """
+            SET TimeZone = 'UTC'; SET DateStyle = 'ISO, YMD'; SET IntervalStyle = postgres; SET extra_float_digits = 1;
+            SET bytea_output = hex; SET lc_monetary = 'C'; SET jit = off; SET enable_seqscan = off;
+            SELECT set_config(name, '0', false) FROM pg_settings
+            WHERE name IN ('lock_timeout', 'idle_session_timeout', 'transaction_timeout')""";
+
+    /** A name in synchronous_standby_names, with or without quotes. */
+    private static final Pattern STANDBY_NAME = Pattern.compile("\"((?:[^\"]|\"\")*+)\"|[^\\s,()]+");
+
+    private final PostgresUrl url;
+    private final SqlSession sql;
+    private final FollowerName name;
+    private final int version;
+    private final int moneyScale;
+
+    /** @param database the id of the database, which one that was dropped and restored does not keep */
+    public record Identity(String system, long database, long timeline) {}
+
+    /**
+     * A replication slot.
+     *
+     * @param retained the bytes of the log that it keeps
+     * @param safe how many more it may keep; null without a limit
+     */
+    public record Slot(
+            long confirmed,
+            boolean active,
+            boolean lost,
+            long retained,
+            @Nullable Long safe) {}
+
+    /** @param chosen null for the name of the database */
+    public Source(PostgresUrl url, @Nullable FollowerName chosen) throws SQLException {
+        this.url = url.withDeadline();
+        sql = SqlSession.exclusive(this.url);
+        try {
+            version = Integer.parseInt(sql.value("SHOW server_version_num")) / 10_000;
+            if (version < VERSION_MIN) {
+                throw FollowException.refusal(
+                        "expected PostgreSQL " + VERSION_MIN + " or newer, found " + version, "Upgrade it");
+            }
+            if (holds("pg_is_in_recovery()")) {
+                throw new SQLException("expected a primary, found a standby", CONNECTION_FAILURE);
+            }
+            moneyScale = Integer.parseInt(sql.value("SELECT scale(0::money::numeric)"));
+            name = chosen != null ? chosen : FollowerName.ofDatabase(sql.value("SELECT current_database()"));
+            prepare(sql);
+        } catch (SQLException | RuntimeException e) {
+            sql.close();
+            throw e;
+        }
+    }
+
+    public SqlSession sql() {
+        return sql;
+    }
+
+    public FollowerName name() {
+        return name;
+    }
+
+    public int version() {
+        return version;
+    }
+
+    public int moneyScale() {
+        return moneyScale;
+    }
+
+    private boolean holds(String condition) throws SQLException {
+        return !sql.value("SELECT 1 WHERE " + condition).isEmpty();
+    }
+
+    public SqlSession connect() throws SQLException {
+        return open(url);
+    }
+
+    public SqlSession connectForReplication() throws SQLException {
+        try {
+            return open(url.forReplication());
+        } catch (SQLException e) {
+            if (NO_PRIVILEGE.equals(e.getSQLState())) {
+                String user = sql.value("SELECT quote_ident(session_user)");
+                throw FollowException.refusal(
+                        "the user " + user + " may not read PostgreSQL's log",
+                        "Let an admin run",
+                        "ALTER ROLE " + user + " REPLICATION;");
+            }
+            throw e;
+        }
+    }
+
+    private SqlSession open(PostgresUrl address) throws SQLException {
+        SqlSession session = SqlSession.exclusive(address);
+        try {
+            prepare(session);
+            return session;
+        } catch (SQLException e) {
+            session.close();
+            throw e;
+        }
+    }
+
+    /** The shared lock only labels the session as one of this command, for {@link #endLostSessions}. */
+    private void prepare(SqlSession session) throws SQLException {
+        session.execute(SETTINGS + "; SELECT pg_advisory_lock_shared(" + url.owner() + ")");
+    }
+
+    /**
+     * Ends this command's other sessions. Behind a proxy, PostgreSQL may never learn that we gave up a silent connection.
+     * Its session would keep the follower's lock, the slot or a snapshot.
+     */
+    private void endLostSessions() throws SQLException {
+        sql.run("""
+                SELECT pg_terminate_backend(pid) FROM pg_locks WHERE locktype = 'advisory' AND objsubid = 1
+                    AND (classid::int8 << 32) | objid::int8 = ? AND pid <> pg_backend_pid()""", url.owner());
+    }
+
+    public void requireSettings() throws SQLException {
+        String level = sql.value("SHOW wal_level");
+        if (!level.equals("logical")) {
+            throw FollowException.refusal(
+                    "expected wal_level = logical, found " + level,
+                    "Let an admin run this, and restart PostgreSQL",
+                    "ALTER SYSTEM SET wal_level = logical;");
+        }
+        requireAsynchronous();
+    }
+
+    /**
+     * Refuses to be a synchronous standby. Commits would wait for the ledger, and would count as safe on a standby that
+     * cannot take over. An admin can change the setting at any time, so a running follower asks again and again.
+     */
+    public void requireAsynchronous() throws SQLException {
+        List<String> settings = sql.run(
+                        "SELECT current_setting('synchronous_standby_names'), current_setting('application_name')")
+                .get(0);
+        for (Matcher standby = STANDBY_NAME.matcher(settings.get(0)); standby.find(); ) {
+            String listed = standby.group(1) == null
+                    ? standby.group()
+                    : standby.group(1).replace("\"\"", "\"");
+            if (listed.equals("*") || listed.equalsIgnoreCase(settings.get(1))) {
+                throw FollowException.refusal(
+                        "synchronous_standby_names has " + standby.group() + ", so commits could wait for the follower",
+                        "Let an admin name only the standbys",
+                        "ALTER SYSTEM SET synchronous_standby_names = 'NAME, ...';",
+                        "SELECT pg_reload_conf();");
+            }
+        }
+    }
+
+    /**
+     * Becomes the only follower of this name until the connection ends. Returns false if there is another. Call it before
+     * any further connection is opened.
+     */
+    public boolean tryLock() throws SQLException {
+        endLostSessions();
+        return holds("pg_try_advisory_lock(" + lockId() + ")");
+    }
+
+    public boolean isFollowerRunning() throws SQLException {
+        return holds("(" + lockId() + ") IN (SELECT classid::int8, objid::int8 FROM pg_locks l JOIN pg_database d"
+                + " ON d.oid = l.database WHERE locktype = 'advisory' AND datname = current_database())");
+    }
+
+    private String lockId() {
+        return ("blockdb follow".hashCode() & Integer.MAX_VALUE) + ", "
+                + (name.text().hashCode() & Integer.MAX_VALUE);
+    }
+
+    public long endOfLog() throws SQLException {
+        return lsn(sql.value("SELECT pg_current_wal_flush_lsn()"));
+    }
+
+    public Identity identity() throws SQLException {
+        try (SqlSession replication = connectForReplication()) {
+            List<String> system = replication.run("IDENTIFY_SYSTEM").get(0);
+            String database = sql.value("SELECT oid FROM pg_database WHERE datname = current_database()");
+            return new Identity(system.get(0), Long.parseLong(database), Long.parseLong(system.get(1)));
+        }
+    }
+
+    /** Throws unless this is the expected database, and its log leads through an LSN of the expected timeline. */
+    public void requireHistory(Identity found, Identity expected, long lsn) throws SQLException {
+        if (!found.system().equals(expected.system()) || found.database() != expected.database()) {
+            throw FollowException.lostLog(
+                    "this is another or a restored database: expected system %s and database %s, found %s and %s"
+                            .formatted(expected.system(), expected.database(), found.system(), found.database()));
+        }
+        long end = found.timeline() == expected.timeline() ? endOfLog() : 0;
+        if (found.timeline() > expected.timeline()) {
+            try (SqlSession replication = connectForReplication()) {
+                String history = replication
+                        .run("TIMELINE_HISTORY " + found.timeline())
+                        .get(0)
+                        .get(1);
+                Matcher fork = Pattern.compile("(?m)^" + expected.timeline() + "\\t(\\S+)")
+                        .matcher(history);
+                end = fork.find() ? lsn(fork.group(1)) : 0;
+            }
+        }
+        if (end < lsn) {
+            throw FollowException.lostLog(
+                    "PostgreSQL was restored or has failed over: its timeline %s ends at %s, but the ledger is at %s"
+                            .formatted(expected.timeline(), lsnText(end), lsnText(lsn)));
+        }
+    }
+
+    /** The follower's own slot, or null. */
+    public @Nullable Slot slot() throws SQLException {
+        return slot(name.inSource());
+    }
+
+    private @Nullable Slot slot(String slot) throws SQLException {
+        List<List<String>> rows = sql.run("""
+                SELECT coalesce(confirmed_flush_lsn, '0/0'), active::text,
+                       (wal_status = 'lost' OR to_jsonb(s) ->> 'invalidation_reason' IS NOT NULL)::text,
+                       coalesce(pg_current_wal_lsn() - restart_lsn, 0)::int8, safe_wal_size,
+                       (plugin = 'pgoutput')::text, nullif(database, current_database())
+                FROM pg_replication_slots s WHERE slot_name = ?""", slot);
+        if (rows.isEmpty()) {
+            return null;
+        }
+        List<String> row = rows.get(0);
+        if (!Boolean.parseBoolean(row.get(5))) {
+            throw FollowException.refusal("the slot " + slot + " belongs to another program", "Choose another --name");
+        } else if (!row.get(6).isEmpty()) {
+            throw FollowException.refusal(
+                    "the slot " + slot + " belongs to the database '" + row.get(6) + "'",
+                    "To follow both databases, give this one another --name, and another BlockDB database if their"
+                            + " tables have the same names. Only if this database replaces that one: let the follower"
+                            + " catch up there with --once, drop the slot, and run follow here with --repair."
+                            + " This statement drops the slot",
+                    "SELECT pg_drop_replication_slot('" + slot + "');");
+        }
+        return new Slot(
+                lsn(row.get(0)),
+                Boolean.parseBoolean(row.get(1)),
+                Boolean.parseBoolean(row.get(2)),
+                Long.parseLong(row.get(3)),
+                row.get(4).isEmpty() ? null : Long.valueOf(row.get(4)));
+    }
+
+    /** Returns where a slot begins. Throws if that is after an LSN, because PostgreSQL would silently begin there. */
+    public long requireSlot(String slotName, long lsn) throws SQLException {
+        Slot slot = slot(slotName);
+        String subject = "the slot " + name.inSource();
+        if (slot == null || slot.lost()) {
+            throw FollowException.lostLog(subject + (slot == null ? " is missing" : " was invalidated by PostgreSQL"));
+        }
+        if (slot.confirmed() > lsn) {
+            throw FollowException.lostLog(subject + " is at " + lsnText(slot.confirmed()) + ", ahead of the ledger at "
+                    + lsnText(lsn) + ": BlockDB was restored, or another program has read the slot");
+        }
+        return slot.confirmed();
+    }
+
+    public void dropSlot() throws SQLException {
+        if (slot() != null) {
+            sql.run("SELECT pg_drop_replication_slot(?)", name.inSource());
+        }
+    }
+
+    public static String temporarySlotName() {
+        return "blockdb__" + UUID.randomUUID().toString().replace("-", "");
+    }
+
+    public static long lsn(String text) {
+        return LogSequenceNumber.valueOf(text).asLong();
+    }
+
+    public static String lsnText(long lsn) {
+        return (Long.toHexString(lsn >>> 32) + "/" + Integer.toHexString((int) lsn)).toUpperCase(Locale.ROOT);
+    }
+
+    @Override
+    public void close() throws SQLException {
+        sql.close();
+    }
+}

@@ -1,0 +1,354 @@
+package io.blockdb.postgres.source;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.blockdb.base.Spelling;
+import io.blockdb.base.TableName;
+import io.blockdb.client.wire.ResponseFields;
+import io.blockdb.postgres.sql.SqlSession;
+import io.blockdb.proof.MalformedException;
+import io.blockdb.proof.Sha256;
+import io.blockdb.text.TableNames;
+import io.blockdb.text.UsageException;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads tables from PostgreSQL's catalog by their ids, and says why one cannot be followed. It locks no table, so it answers
+ * during a migration too.
+ */
+public record SourceCatalog(Source source) {
+
+    /** From this version on, the log can have stored generated columns. */
+    public static final int GENERATED_COLUMNS_VERSION = 18;
+
+    /**
+     * One statement, so that the stamps and the snapshot belong together. A row's xmin shows also a change that was undone.
+     *
+     * <p>It runs before most groups of changes, and must take time in proportion to the tables that it is asked for. Each
+     * OFFSET 0 keeps a lookup in an index from becoming a join with a whole catalog. The subquery around the ids hides their
+     * number, so that PostgreSQL keeps one plan.
+     */
+    private static final String DESCRIPTION = """
+            WITH publication AS MATERIALIZED (
+                SELECT oid, xmin::text::int8 AS version, pubowner, pubinsert AND pubupdate AND pubdelete AND pubtruncate
+                    AND pubviaroot AND coalesce(to_jsonb(p) ->> 'pubgencols', '') <> 'n' AS sound
+                FROM pg_publication p WHERE pubname = ?)
+            SELECT json_build_object(
+                'snapshot', pg_current_snapshot()::text, 'micros', (extract(epoch FROM now()) * 1000000)::int8,
+                'user', quote_ident(current_user), 'publication', (SELECT oid::int8 FROM publication),
+                'version', (SELECT version FROM publication), 'owner', (SELECT pubowner::int8 FROM publication),
+                'sound', (SELECT sound FROM publication),
+                'tables', ARRAY(SELECT json_build_object(
+                    'name', (SELECT nspname FROM pg_namespace WHERE oid = relnamespace) || '.' || relname,
+                    'schema', relnamespace::regnamespace, 'last_number', relnatts,
+                    'readable', has_table_privilege(oid, 'SELECT') AND has_schema_privilege(relnamespace, 'USAGE'),
+                    'hidden', row_security_active(oid),
+                    'membership', (SELECT oid::int8 FROM pg_publication_rel
+                                   WHERE prrelid = root.oid AND prpubid = (SELECT oid FROM publication)),
+                    'within', CASE WHEN relispartition THEN (
+                        SELECT relid FROM pg_partition_ancestors(root.oid) WHERE relid <> root.oid AND (SELECT true
+                            FROM pg_publication_rel WHERE prrelid = relid AND prpubid = (SELECT oid FROM publication)) LIMIT 1) END,
+                    'constraint', (SELECT max(oid::int8) FROM pg_constraint WHERE conrelid = root.oid AND contype = 'p'),
+                    'columns', ARRAY(
+                        SELECT json_build_object('number', attnum, 'name', attname, 'type', atttypid::int8, 'generated', attgenerated)
+                        FROM pg_attribute WHERE attrelid = root.oid AND attnum > 0 AND NOT attisdropped ORDER BY attnum),
+                    'members', ARRAY(
+                        WITH RECURSIVE tree(member, depth, link) AS (
+                            SELECT root.oid, 0, ''
+                            UNION ALL SELECT inhrelid, depth + 1, linked FROM tree, LATERAL (
+                                SELECT inhrelid, xmin::text AS linked FROM pg_inherits WHERE inhparent = member OFFSET 0) i)
+                        SELECT json_build_object('oid', member::int8, 'name', member::regclass, 'kind', c.relkind,
+                            'logged', c.relpersistence = 'p', 'identity', c.relreplident, 'rows', c.reltuples::int8,
+                            'primary', indisprimary, 'deferrable', NOT indimmediate,
+                            'files', concat_ws(' ', member, c.relfilenode, link, ARRAY(
+                                SELECT attnum FROM pg_attribute WHERE attrelid = member AND attnum > 0 AND atthasmissing ORDER BY 1)),
+                            'key', ARRAY(SELECT (SELECT attname FROM pg_attribute WHERE attrelid = member AND attnum = indkey[n])
+                                         FROM generate_series(0, indnkeyatts - 1) n))
+                        FROM tree CROSS JOIN LATERAL (SELECT * FROM pg_class WHERE oid = member OFFSET 0) c
+                        LEFT JOIN LATERAL (SELECT * FROM pg_index WHERE indrelid = member AND indisvalid
+                            AND CASE c.relreplident WHEN 'i' THEN indisreplident ELSE indisprimary END OFFSET 0) x ON true
+                        ORDER BY depth, member),
+                    'types', (
+                        WITH RECURSIVE types(type) AS (
+                            SELECT atttypid FROM pg_attribute WHERE attrelid = root.oid AND attnum > 0 AND atttypid >= 16384
+                            UNION SELECT part FROM types, LATERAL (
+                                SELECT unnest(ARRAY[typbasetype, typelem]
+                                    || ARRAY(SELECT atttypid FROM pg_attribute WHERE attrelid = typrelid AND attnum > 0)
+                                    || ARRAY(SELECT rngsubtype FROM pg_range WHERE rngtypid = type OR rngmultitypid = type)) AS part
+                                FROM pg_type WHERE oid = type OFFSET 0) parts WHERE part >= 16384)
+                        SELECT json_build_object(
+                            'labels', ARRAY(SELECT unnest(ARRAY(
+                                SELECT oid || '/' || xmin::text FROM pg_enum WHERE enumtypid = type)) FROM types ORDER BY 1),
+                            'attributes', ARRAY(SELECT unnest(ARRAY(
+                                SELECT concat_ws(' ', type, attnum, attname, atttypid, xmin) FROM pg_attribute
+                                WHERE attrelid = (SELECT typrelid FROM pg_type WHERE oid = type) AND attnum > 0)) FROM types ORDER BY 1))))
+                FROM unnest((SELECT ?::oid[])) wanted, LATERAL (SELECT * FROM pg_class WHERE oid = wanted OFFSET 0) root))""";
+
+    /**
+     * What the catalog has at one moment.
+     *
+     * @param sound whether the publication sends every kind of change
+     * @param tables by their ids. A dropped one is missing
+     */
+    public record Reading(
+            Snapshot snapshot, Publication.Version publication, boolean sound, Map<Long, SourceTable> tables) {}
+
+    /**
+     * Which transactions a reading has seen. The log has only the lower 32 bits of their ids. That is enough, because a slot
+     * keeps PostgreSQL from using 2^31 more.
+     *
+     * @param next no transaction from this one on had ended
+     * @param open the earlier ones that had not ended
+     * @param micros the source's time
+     */
+    public record Snapshot(int next, Set<Integer> open, long micros) {
+
+        /** @param text {@code XMIN:XMAX:OPEN,...} */
+        static Snapshot parse(String text, long micros) {
+            List<Integer> ids = Stream.of(text.split("[:,]"))
+                    .map(id -> (int) Long.parseLong(id))
+                    .toList();
+            return new Snapshot(ids.get(1), Set.copyOf(ids.subList(2, ids.size())), micros);
+        }
+
+        public boolean sees(long xid) {
+            return (int) xid - next < 0 && !open.contains((int) xid);
+        }
+    }
+
+    /** The name of a table as a user gives it, perhaps with quotes or without its schema. */
+    public static TableName parseName(String given) {
+        if (given.contains("://")) {
+            throw new UsageException("expected SCHEMA.TABLE, found an address");
+        }
+        return TableNames.parseWritable((given.contains(".") ? "" : "public.") + given.replace("\"", ""));
+    }
+
+    /** The ids of the tables that have these names now. */
+    public Map<String, Long> resolve(Collection<String> names) throws SQLException {
+        Map<String, Long> oids = new HashMap<>();
+        for (List<String> row : source.sql().run("""
+                SELECT name, c.oid FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
+                JOIN (SELECT DISTINCT unnest(?::text[]) AS name) names ON name = nspname || '.' || relname""", (Object) names.toArray(String[]::new))) {
+            if (oids.put(row.get(0), Long.valueOf(row.get(1))) != null) {
+                throw FollowException.refusal("two tables have the name " + row.get(0), "Rename one of them");
+            }
+        }
+        return oids;
+    }
+
+    public Reading read(Collection<Long> oids) throws SQLException, IOException {
+        String ids = oids.stream().map(String::valueOf).collect(Collectors.joining(",", "{", "}"));
+        ResponseFields all = ResponseFields.parse(
+                source.sql().value(DESCRIPTION, source.name().inSource(), ids).getBytes(UTF_8));
+        Map<Long, SourceTable> tables = new LinkedHashMap<>();
+        for (ResponseFields description : objects(all, "tables")) {
+            SourceTable table = parse(description, all.text("user"));
+            tables.put(table.oid(), table);
+        }
+        return new Reading(
+                Snapshot.parse(all.text("snapshot"), all.number("micros")),
+                new Publication.Version(all.number("publication", 0), all.number("version", 0), all.number("owner", 0)),
+                all.isTrue("sound"),
+                tables);
+    }
+
+    private SourceTable parse(ResponseFields table, String user) throws IOException {
+        List<ResponseFields> members = objects(table, "members");
+        ResponseFields root = members.get(0);
+        List<Stamp.Column> columns = new ArrayList<>();
+        List<String> omitted = new ArrayList<>();
+        for (ResponseFields column : objects(table, "columns")) {
+            String generated = column.text("generated");
+            if (generated.isEmpty() || (generated.equals("s") && source.version() >= GENERATED_COLUMNS_VERSION)) {
+                columns.add(Stamp.parseColumn(column));
+            } else {
+                omitted.add(column.text("name"));
+            }
+        }
+        // While it is a partition of another published table, the log has none of its changes under its own id.
+        List<String> files = new ArrayList<>(List.of(table.number("constraint", 0) + " " + table.has("within")));
+        Set<Long> oids = new HashSet<>();
+        boolean full = true;
+        long estimate = 0;
+        for (ResponseFields member : members) {
+            files.add(member.text("files"));
+            oids.add(member.number("oid"));
+            full &= member.text("identity").equals("f");
+            estimate += member.text("kind").equals("r") ? Math.max(0, member.number("rows")) : 0;
+        }
+        List<String> key = root.items("key", String.class);
+        ResponseFields types = table.object("types");
+        List<String> attributes = types.items("attributes", String.class);
+        Stamp stamp = new Stamp(
+                columns,
+                (int) table.number("last_number"),
+                Collections.disjoint(key, omitted) ? key : List.of(),
+                digest(files),
+                types.items("labels", String.class),
+                attributes.isEmpty() ? "" : digest(attributes));
+        return new SourceTable(
+                table.text("name"),
+                root.text("name"),
+                root.number("oid"),
+                root.text("kind").equals("p"),
+                oids,
+                omitted,
+                root.isTrue("deferrable"),
+                full,
+                table.number("membership", 0),
+                estimate,
+                stamp,
+                findProblem(table, members, omitted, user));
+    }
+
+    private static String digest(List<String> lines) {
+        return HexFormat.of()
+                .formatHex(Sha256.create().digest(String.join("\0", lines).getBytes(UTF_8)), 0, 16);
+    }
+
+    private @Nullable FollowException findProblem(
+            ResponseFields table, List<ResponseFields> members, List<String> omitted, String user) throws IOException {
+        String name = table.text("name");
+        String sqlName = members.get(0).text("name");
+        boolean partitioned = members.get(0).text("kind").equals("p");
+        if (!partitioned && members.size() > 1) {
+            return FollowException.refusal(
+                    name + " is a parent by inheritance",
+                    "Follow its children, or separate each of them",
+                    "ALTER TABLE " + members.get(1).text("name") + " NO INHERIT " + sqlName + ";");
+        } else if (table.has("within")) {
+            String publication = source.name().inSource();
+            return FollowException.refusal(
+                    "the publication " + publication + " sends the rows of " + name + " as those of "
+                            + table.text("within"),
+                    "Follow only one of them. If the follower has both, run it with --remove --table " + name
+                            + ". If it has neither, run",
+                    "ALTER PUBLICATION " + publication + " DROP TABLE " + table.text("within") + ";");
+        }
+        String cure = table.has("membership")
+                ? "PostgreSQL may refuse its updates and deletes until you run follow with --remove --table " + name
+                        + ", or"
+                : "Run";
+        try {
+            for (ResponseFields member : members) {
+                requireLogged(member);
+                requireKey(member, partitioned, omitted, cure);
+            }
+            requireReadable(table, sqlName, user);
+            return null;
+        } catch (FollowException problem) {
+            return problem;
+        }
+    }
+
+    public FollowException missing(TableName name) throws SQLException {
+        String nearest = Spelling.nearest(
+                name.toString(),
+                source.sql().run("SELECT schemaname || '.' || tablename FROM pg_tables").stream()
+                        .map(row -> row.get(0))
+                        .toList());
+        return FollowException.refusal(
+                "PostgreSQL has no table " + name + (nearest == null ? "" : " (did you mean " + nearest + "?)"),
+                "Name it as SCHEMA.TABLE");
+    }
+
+    private static void requireLogged(ResponseFields member) throws IOException {
+        String name = member.text("name");
+        String kind = member.text("kind");
+        if (!kind.matches("[rp]")) {
+            throw FollowException.refusal(
+                    name + " is "
+                            + (kind.matches("[vm]") ? "a view" : kind.equals("f") ? "a foreign table" : "no table")
+                            + ", so PostgreSQL's log does not have its rows",
+                    "Follow the tables that hold them");
+        }
+        if (!member.isTrue("logged")) {
+            throw FollowException.refusal(name + " is unlogged", "Run", "ALTER TABLE " + name + " SET LOGGED;");
+        }
+    }
+
+    /** PostgreSQL refuses the updates of a published table whose old rows it cannot identify. */
+    private void requireKey(ResponseFields member, boolean partitioned, List<String> omitted, String cure)
+            throws IOException {
+        String name = member.text("name");
+        String alter = "ALTER TABLE " + name;
+        String identity = member.text("identity");
+        List<String> key = member.items("key", String.class);
+        // A later partition inherits the primary key, but no replica identity.
+        if (identity.equals("n")
+                || (identity.equals("i") && (key.isEmpty() || (partitioned && !member.isTrue("primary"))))) {
+            throw FollowException.refusal(
+                    name + " needs a primary key as its replica identity", cure, alter + " REPLICA IDENTITY DEFAULT;");
+        }
+        if (key.isEmpty()) {
+            throw FollowException.refusal(
+                    name + " has no primary key",
+                    cure + (partitioned ? "" : " one of these"),
+                    Stream.of(
+                                    alter + " ADD PRIMARY KEY (COLUMN, ...);",
+                                    alter + " ADD row_id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY;")
+                            .limit(partitioned ? 1 : 2)
+                            .toArray(String[]::new));
+        }
+        boolean fullFails = source.version() >= GENERATED_COLUMNS_VERSION && !omitted.isEmpty();
+        if (member.isTrue("deferrable") && (partitioned || fullFails)) {
+            throw FollowException.refusal(
+                    name + " has a deferrable key beside partitions or virtual columns",
+                    cure,
+                    alter + " DROP CONSTRAINT NAME, ADD PRIMARY KEY ("
+                            + key.stream().map(SqlSession::identifier).collect(Collectors.joining(", ")) + ");");
+        }
+        if (member.isTrue("deferrable") && !identity.equals("f")) {
+            throw FollowException.refusal(name + " has a deferrable key", cure, alter + " REPLICA IDENTITY FULL;");
+        }
+        if (identity.equals("f") && fullFails) {
+            throw FollowException.refusal(
+                    name + " has a virtual column in its replica identity", cure, alter + " REPLICA IDENTITY DEFAULT;");
+        }
+        for (String column : key) {
+            if (omitted.contains(column)) {
+                throw FollowException.refusal(
+                        name + " has a generated key, which the log has only from PostgreSQL 18 on",
+                        "Upgrade, or let the application fill the column after",
+                        alter + " ALTER " + SqlSession.identifier(column) + " DROP EXPRESSION;");
+            }
+        }
+    }
+
+    private static void requireReadable(ResponseFields table, String name, String user) throws IOException {
+        if (!table.isTrue("readable")) {
+            throw FollowException.refusal(
+                    "the user " + user + " may not read " + name,
+                    "Let an admin run",
+                    "GRANT USAGE ON SCHEMA " + table.text("schema") + " TO " + user + ";",
+                    "GRANT SELECT ON " + name + " TO " + user + ";");
+        }
+        if (table.isTrue("hidden")) {
+            throw FollowException.refusal(
+                    "row security may hide rows of " + name, "Let an admin run", "ALTER ROLE " + user + " BYPASSRLS;");
+        }
+    }
+
+    public static List<ResponseFields> objects(ResponseFields parent, String name) throws IOException {
+        try {
+            return parent.objects(name, each -> each);
+        } catch (MalformedException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+    }
+}

@@ -1,0 +1,8 @@
+/**
+ * The followed database as it is now: its identity and slots ({@code Source}), its tables ({@code SourceCatalog}) and
+ * the {@code Publication}. Nothing here knows the ledger.
+ */
+@NullMarked
+package io.blockdb.postgres.source;
+
+import org.jspecify.annotations.NullMarked;

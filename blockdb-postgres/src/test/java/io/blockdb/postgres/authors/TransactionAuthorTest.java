@@ -1,0 +1,56 @@
+package io.blockdb.postgres.authors;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.util.List;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+
+class TransactionAuthorTest {
+
+    private static String author(String mark, String... messages) {
+        TransactionAuthor author = new TransactionAuthor(Pattern.compile("marked"));
+        for (String message : messages) {
+            author.add(Claim.of(message.replace('\'', '"')));
+        }
+        return author.withMark(mark).toString();
+    }
+
+    @Test
+    void aMessageWithoutAnotherUserChangesNothing() {
+        for (String other :
+                List.of("{'user':'ann'}", "{'user':null}", "{'user':''}", "{'a':{'user':'bob'}}", "text", "")) {
+            assertEquals("/ann", author("", other, "{'user':'ann'}", other), other);
+        }
+    }
+
+    @Test
+    void anUnusableNameIsStillAnotherUser() {
+        for (String other : List.of(
+                "{'user':'a/b'}",
+                "{'user':{'id':7}}",
+                "{'user':'O'Brien'}",
+                "{'why':'cu",
+                "{'user':",
+                "{",
+                "{'user':'several users'}")) {
+            assertEquals("", author("", other), other);
+            assertEquals("/several users", author("", other, "{'user':'ann'}"), other);
+        }
+    }
+
+    @Test
+    void aCutMessageKeepsItsUser() {
+        assertEquals("/ann#7", author("", "{'user':'ann','reference':7,'why':'cu"));
+    }
+
+    @Test
+    void referencesAreJoinedAsFarAsTheyFit() {
+        String first = "{'user':'ann','reference':'T-1'}";
+        String longest = "{'user':'ann','reference':'" + "x".repeat(100) + "'}";
+        assertEquals("/ann#T-1 | also T-2", author("", first, "{'reference':'marked'}", "{'reference':'T-2'}", first));
+        assertEquals("/ann#T-1 | also others | marked", author("marked", first, longest));
+        assertEquals("/ann#| marked", author("marked", longest));
+        assertEquals("/ann#| also others", author("", longest, first));
+    }
+}

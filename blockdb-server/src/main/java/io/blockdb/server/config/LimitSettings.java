@@ -46,8 +46,10 @@ public final class LimitSettings {
             TABLE.declare("header_timeout", TIMEOUT, "15s").help("Time for the request line and headers to arrive.");
     public static final Setting<Duration> BODY_TIMEOUT =
             TABLE.declare("body_timeout", TIMEOUT, "30s").help("Time for a request body to arrive.");
-    public static final Setting<Duration> IDLE_TIMEOUT =
-            TABLE.declare("idle_timeout", TIMEOUT, "60s").help("Time after which an idle connection is closed.");
+    public static final Setting<Duration> IDLE_TIMEOUT = TABLE.declare("idle_timeout", TIMEOUT, "75s")
+            .help(
+                    "Time after which an idle connection is closed. It must be longer than that of a proxy or load balancer,",
+                    "which is often 60 seconds.");
     public static final Setting<Integer> WATCHERS = TABLE.declare("watchers", whole(0, 1_000_000), "10000")
             .help(
                     "Live feeds open at the same time. They use at most nine tenths of server.max_connections, so that other",

@@ -144,7 +144,29 @@ public final class HttpRouter {
             options(ctx, shared);
             ctx.skipRemainingHandlers();
             finish(ctx);
+        } else if (isGrpc(ctx)) {
+            refuseGrpc(ctx);
+            ctx.skipRemainingHandlers();
+            finish(ctx);
         }
+    }
+
+    /** A call of gRPC reaches the routes only if a proxy has passed it on over HTTP/1.1. */
+    private static boolean isGrpc(Context ctx) {
+        return (ctx.path().startsWith("/blockdb.v1.") || ctx.path().startsWith("/grpc."))
+                && String.valueOf(ctx.contentType()).startsWith("application/grpc");
+    }
+
+    /** Clients of gRPC hide the body of an error, and show only these headers. */
+    private static void refuseGrpc(Context ctx) {
+        ctx.status(404)
+                .contentType("application/grpc")
+                .header("grpc-status", "12") // UNIMPLEMENTED
+                .header(
+                        "grpc-message",
+                        "gRPC needs HTTP/2, but this call has arrived over HTTP/1.1. With TLS, the server chooses"
+                                + " HTTP/1.1 if a proxy offers both. Let the proxy pass TCP through, or offer only h2:"
+                                + " see docs/proxy.md");
     }
 
     private void finish(Context ctx) {

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: immutable.
  */
 public record TrustedProxies(List<AddressRange> ranges) {
-    /** Some proxies add a port: {@code 192.0.2.5:4711} or {@code [2001:db8::5]:4711}. */
-    private static final Pattern WITH_PORT = Pattern.compile("(?:([0-9.]+)|\\[([^\\]]+)\\])(?::[0-9]{1,5})?");
+    /** Some proxies add a port: {@code 192.0.2.5:4711}, {@code [2001:db8::5]:4711} or {@code 2001:db8::5:54711}. */
+    private static final Pattern WITH_PORT = Pattern.compile("\\[([^\\]]+)\\](?::[0-9]{1,5})?|(.+):[0-9]{1,5}");
 
     /**
      * The client's address, with IPv6 in brackets and not abbreviated. If a proxy names no valid address, that proxy
@@ -51,9 +51,13 @@ public record TrustedProxies(List<AddressRange> ranges) {
         return caller;
     }
 
+    /** Without brackets, a short port can look like the last group of an IPv6 address. Then it counts as that group. */
     private static @Nullable InetAddress parse(String entry) {
+        InetAddress whole = AddressRange.literal(entry);
         Matcher parts = WITH_PORT.matcher(entry);
-        return AddressRange.literal(parts.matches() ? parts.group(entry.startsWith("[") ? 2 : 1) : entry);
+        return whole != null || !parts.matches()
+                ? whole
+                : AddressRange.literal(parts.group(parts.group(1) != null ? 1 : 2));
     }
 
     private boolean isTrusted(InetAddress address) {

@@ -80,6 +80,8 @@ public enum Program {
     SQLITE3("sqlite3", List.of("sqlite3"), "--version"),
     /** The package of its HTTP destination brings the program. Debian has it on the PATH of root only. */
     SYSLOG_NG("syslog-ng-mod-http", List.of("syslog-ng", "/usr/sbin/syslog-ng"), "--version"),
+    /** Debian 12 lacks it. conda-forge has it. */
+    TRAEFIK("", List.of("traefik"), "version"),
     VAULT("", List.of("vault"), "version");
 
     private static final String REQUIRED = "BLOCKDB_REQUIRE_PROGRAMS";

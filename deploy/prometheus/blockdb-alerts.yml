@@ -231,12 +231,12 @@ groups:
           runbook_url: docs/runbook.md#blockdbnotsigned
 
       - alert: BlockDBCertificateExpires
-        expr: blockdb_certificate_expiry_timestamp_seconds - time() < 30 * 86400
+        expr: blockdb_certificate_expiry_timestamp_seconds - time() < 30 * 86400 unless blockdb_certificate_warning_timestamp_seconds > time()
         for: 1h
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }}: a certificate in {{ $labels.setting }} expires within 30 days"
+          summary: "{{ $labels.instance }}: a certificate in {{ $labels.setting }} expires soon"
           description: "In {{ $value | humanizeDuration }}. Replace the file. New connections then use the new certificate."
           runbook_url: docs/runbook.md#blockdbcertificateexpires
 

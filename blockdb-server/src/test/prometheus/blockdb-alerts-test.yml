@@ -258,3 +258,21 @@ tests:
               summary: "a (shard 2): the duty retention does not get its work done"
               description: "It is paused, failing, stuck, overdue or stopped. 'blockdb-cli doctor --url' gives the reason."
               runbook_url: docs/runbook.md#blockdbdutyproblem
+
+  - name: a certificate for eight hours, which nobody renews
+    interval: 1m
+    input_series:
+      - series: blockdb_certificate_expiry_timestamp_seconds{job="blockdb", instance="a", setting="tls.certificate"}
+        values: 28800+0x480
+      - series: blockdb_certificate_warning_timestamp_seconds{job="blockdb", instance="a", setting="tls.certificate"}
+        values: 21600+0x480
+    alert_rule_test:
+      - {eval_time: 6h, alertname: BlockDBCertificateExpires}
+      - eval_time: 7h
+        alertname: BlockDBCertificateExpires
+        exp_alerts:
+          - exp_labels: {severity: warning, job: blockdb, instance: a, setting: tls.certificate}
+            exp_annotations:
+              summary: "a: a certificate in tls.certificate expires soon"
+              description: "In 1h 0m 0s. Replace the file. New connections then use the new certificate."
+              runbook_url: docs/runbook.md#blockdbcertificateexpires

@@ -104,7 +104,10 @@ class MemberCertificatesTest {
             }
             MemberCertificateLoader loader = Objects.requireNonNull(b.memberCertificate());
             List<CertificateExpiry> before = loader.expiries();
-            assertEquals(1, CertificateExpiry.warnings(before, Instant.now()).size());
+            assertEquals(
+                    1,
+                    CertificateExpiry.warnings(before, Instant.now().plus(Duration.ofDays(25)))
+                            .size());
             assertEquals("", loader.fault(Instant.now()));
             assertTrue(loader.fault(Instant.now().plus(Duration.ofDays(30))).contains("expired"));
 
@@ -117,7 +120,9 @@ class MemberCertificatesTest {
             loader.duty().attempt();
             a.awaitOpen();
             b.awaitOpen();
-            assertEquals(List.of(), CertificateExpiry.warnings(loader.expiries(), Instant.now()));
+            assertEquals(
+                    List.of(),
+                    CertificateExpiry.warnings(loader.expiries(), Instant.now().plus(Duration.ofDays(25))));
 
             List<CertificateExpiry> renewed = loader.expiries();
             authority.issue("b", Duration.ofDays(200), "127.0.0.9");

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.blockdb.server.config.ClientAuth;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.testing.Program;
+import io.blockdb.tls.PemFile;
 import io.blockdb.tls.TlsException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -244,10 +245,23 @@ class CertificatesTest {
         Files.setPosixFilePermissions(key, PosixFilePermissions.fromString("rw-------"));
         Instant end = rsa.certificate().getNotAfter().toInstant();
 
-        assertEquals("", warnings(certificate, key, end.minus(Duration.ofDays(31))));
+        assertEquals("", warnings(certificate, key, end.minus(Duration.ofDays(12))));
         assertEquals(
                 certificate + ": the certificate expires on " + end,
-                warnings(certificate, key, end.minus(Duration.ofDays(29))));
+                warnings(certificate, key, end.minus(Duration.ofDays(11))));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"7, 42", "90, 540", "730, 720"})
+    void theWarningTakesAQuarterOfTheLifetimeAndAtMostThirtyDays(int days, int hours) throws Exception {
+        // The authority dates its certificates back by one day.
+        new TestAuthority(temp, Duration.ofDays(days)).issue("a", Duration.ofDays(days - 1L), "127.0.0.1");
+        Path file = temp.resolve("a.pem");
+        CertificateExpiry expiry =
+                CertificateExpiry.of("tls.certificate", file, PemFile.read(file).certificates());
+
+        assertEquals(hours, Duration.between(expiry.warnFrom(), expiry.end()).toHours());
+        assertEquals(List.of(), CertificateExpiry.warnings(List.of(expiry), Instant.now()));
     }
 
     @Test

@@ -35,8 +35,10 @@ class DoctorProductionTest {
                             "authentication,warning,off.*",
                             "backup,warning,no continuous.*",
                             "anchor,warning,none.*",
-                            "durability,warning,.* 50 ms.*"),
+                            "durability,warning,.* 50 ms.*",
+                            "verification,warning,off.*scrub_bytes_per_second.*"),
                     lacks(result));
+            assertFalse(result.out().contains("scrub,ok"), result::out);
         }
     }
 
@@ -48,6 +50,7 @@ class DoctorProductionTest {
                 "auth.enabled", "true",
                 "tls.certificate", temp + "/books/tls.pem",
                 "tls.key", temp + "/books/tls.key",
+                "database.scrub_bytes_per_second", "5MB",
                 "backup.url", temp + "/backup",
                 "anchors.webhook", "http://127.0.0.1:" + Ports.reserve()))) {
             String plain = "backup,warning,not encrypted.*";

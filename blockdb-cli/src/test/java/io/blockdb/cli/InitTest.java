@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.db.BlockDb;
+import io.blockdb.db.MemberFiles;
 import io.blockdb.db.Options;
 import io.blockdb.server.config.AuthSettings;
 import io.blockdb.server.config.BackupSettings;
@@ -17,6 +18,7 @@ import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.config.ServerSettings;
 import io.blockdb.server.config.TlsSettings;
 import io.blockdb.server.security.tls.Certificates;
+import io.blockdb.settings.DatabaseSettings;
 import io.blockdb.testing.Directories;
 import io.blockdb.testing.Program;
 import io.blockdb.tls.PemFile;
@@ -65,6 +67,8 @@ class InitTest {
         assertEquals(new NetworkExposure(false, true, true, false), NetworkExposure.of(config));
         assertTrue(config.get(ServerSettings.REQUIRE_SECURITY));
         assertTrue(config.get(AuthSettings.REQUIRE_AUTH_FOR_READS));
+        assertTrue(config.get(DatabaseSettings.SCRUB_BYTES_PER_SECOND) > 0);
+        assertNamesLedger(books.resolve("data"), books);
         assertEquals(8443, config.get(ServerSettings.PORT));
         assertEquals(Optional.of(backup.toString()), config.get(BackupSettings.URL));
         assertEquals(Optional.of(Path.of("backup.key")), config.get(BackupSettings.KEY_FILE));
@@ -101,6 +105,8 @@ class InitTest {
             ServerConfig config = settings(folder);
             assertEquals(member, config.get(ClusterSettings.NODE_ID));
             assertEquals(member.equals("b") ? 7000 : 9080, config.get(ClusterSettings.RAFT_PORT));
+            assertNamesLedger(books.resolve("a/data"), folder);
+            assertNamesLedger(books.resolve("a/data"), books.resolve("keep/" + member));
             assertEquals(2, config.peers().size());
             assertFalse(NetworkExposure.of(config).open());
             assertEquals(List.of(member + ".example", "all.example", "localhost", "127.0.0.1"), names(folder));
@@ -177,12 +183,13 @@ class InitTest {
     }
 
     @Test
-    void anExistingDatabaseIsOnlyRead() throws IOException {
+    void anExistingDatabaseIsOnlyRead() throws Exception {
         Path old = existingDatabase();
         Map<String, String> before = new CliHarness(old).fingerprint();
 
         String printed = init(books, "--database", old).done();
 
+        assertNamesLedger(old, books);
         assertTrue(Files.isSameFile(old, books.resolve("data")));
         assertTrue(printed.contains("add-principal root --role admin"), printed);
         assertEquals(
@@ -365,6 +372,10 @@ class InitTest {
             assertEquals("rw-------", mode(holder), holder::toString);
         }
         assertFalse(printed.contains(secret));
+    }
+
+    private static void assertNamesLedger(Path data, Path folder) throws Exception {
+        assertEquals(Optional.of(MemberFiles.ledgerId(data)), settings(folder).get(DatabaseSettings.LEDGER_ID));
     }
 
     private static void assertRefused(int exit, String message, CliHarness.Result result) {

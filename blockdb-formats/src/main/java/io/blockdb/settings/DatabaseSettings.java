@@ -14,6 +14,7 @@ import static io.blockdb.settings.SettingTypes.smallSize;
 import static io.blockdb.settings.SettingTypes.time;
 import static io.blockdb.settings.SettingTypes.whole;
 
+import io.blockdb.base.LedgerId;
 import io.blockdb.db.Options;
 import io.blockdb.proof.KeyHolder;
 import io.blockdb.signers.Signers;
@@ -33,6 +34,12 @@ public final class DatabaseSettings {
             .flag("-d", "--data-dir")
             .variable("BLOCKDB_DATA_DIR")
             .help("The data directory. It is created if it does not exist.");
+    public static final Setting<Optional<LedgerId>> LEDGER_ID = TABLE.declare(
+                    "ledger_id", orNone(new LedgerIdType()), "")
+            .help(
+                    "The id of the ledger, as 'blockdb-cli stats' shows it; with shards, that of shard 0. The server then never",
+                    "begins or serves another ledger. An empty member may still join. \"\": any ledger.");
+
     public static final Setting<Long> MEMTABLE_SIZE_LIMIT = TABLE.declare(
                     "memtable_size_limit", sizeInBytes(4 * KB, 16 * GB), "64MB")
             .flag("--memtable-size")
@@ -187,6 +194,22 @@ public final class DatabaseSettings {
                         values.get(VAULT_TOKEN_FILE).orElse(null),
                         values.get(VAULT_CA).orElse(null))
                 .at(address.get());
+    }
+
+    private record LedgerIdType() implements SettingType<LedgerId> {
+        @Override
+        public String expected() {
+            return "a ledger's id of 32 lower-case hex digits";
+        }
+
+        @Override
+        public Optional<LedgerId> parse(String text) {
+            try {
+                return Optional.of(LedgerId.parse(text));
+            } catch (IllegalArgumentException malformed) {
+                return Optional.empty();
+            }
+        }
     }
 
     private record SignerAddressType() implements SettingType<String> {

@@ -58,7 +58,8 @@ class FailingFollowerTest {
                     Members.OPTIONS,
                     null,
                     false,
-                    ""));
+                    "",
+                    null));
         }
         members.awaitSettled();
         members.makeLeader("a");

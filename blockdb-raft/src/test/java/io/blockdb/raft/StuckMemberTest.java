@@ -86,7 +86,8 @@ class StuckMemberTest {
                 disk.options(),
                 null,
                 false,
-                ""));
+                "",
+                null));
     }
 
     private void fill(int megabytes) throws IOException {

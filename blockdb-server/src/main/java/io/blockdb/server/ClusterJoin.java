@@ -132,6 +132,11 @@ final class ClusterJoin {
     }
 
     private void requireSettings(String address) throws IOException {
+        if (config.get(DatabaseSettings.LEDGER_ID).isPresent()) {
+            throw new IOException(
+                    "database.ledger_id names this server's own ledger: set it to that of the cluster, and "
+                            + startAnother(address));
+        }
         int port = config.get(ServerSettings.PORT);
         if (port == 0 || (config.get(ClusterSettings.RAFT_PORT) == 0 && Peer.raftPort(port) > PORT_MAX)) {
             throw new IOException("a member needs fixed ports for clients and for members, but server.port is " + port

@@ -40,12 +40,14 @@ import io.blockdb.settings.DatabaseSettings;
 import io.blockdb.text.Version;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -77,6 +79,7 @@ record ServerInstance(
     /** Listens for HTTP, and returns while the database is still being opened. */
     static ServerInstance start(ServerConfig config, @Nullable Certificates certificates, Environment environment)
             throws IOException {
+        LedgerIdCheck.require(config);
         WitnessSetup witnesses = new WitnessSetup(config, environment);
         try {
             return start(config, certificates, environment, witnesses);
@@ -259,10 +262,19 @@ record ServerInstance(
         metrics.gauges(
                 "blockdb_certificate_expiry_timestamp_seconds",
                 "Unix time at which the first certificate in the file of a setting expires.",
-                () -> files.stream()
-                        .flatMap(each -> each.get().stream())
-                        .collect(Collectors.toMap(file -> Map.of("setting", file.setting()), file ->
-                                (double) file.end().getEpochSecond())));
+                () -> secondsBySetting(files, CertificateExpiry::end));
+        metrics.gauges(
+                "blockdb_certificate_warning_timestamp_seconds",
+                "Unix time from which the server warns that the certificate of a setting expires.",
+                () -> secondsBySetting(files, CertificateExpiry::warnFrom));
+    }
+
+    private static Map<Map<String, String>, Double> secondsBySetting(
+            List<Supplier<List<CertificateExpiry>>> files, Function<CertificateExpiry, Instant> time) {
+        return files.stream()
+                .flatMap(each -> each.get().stream())
+                .collect(Collectors.toMap(file -> Map.of("setting", file.setting()), file ->
+                        (double) time.apply(file).getEpochSecond()));
     }
 
     /** Uses other certificates for new connections. */

@@ -3,6 +3,7 @@ package io.blockdb.db;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.base.Internal;
+import io.blockdb.base.LedgerId;
 import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.format.MemberList;
 import io.blockdb.io.AtomicOutputFile;
@@ -10,12 +11,14 @@ import io.blockdb.io.DirectoryLock;
 import io.blockdb.io.DiskFileSystem;
 import io.blockdb.io.ReadableFile;
 import io.blockdb.io.Volumes;
+import io.blockdb.ledger.Ledger;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What an operator decides about the data directory of a stopped server. The server acts on it at its next start.
@@ -76,6 +79,11 @@ public final class MemberFiles {
     /** Whether a directory names the members of a cluster, as that of a member and its restored backup do. */
     public static boolean namesMembers(Path root) throws IOException {
         return has(root, MemberList.FILE_NAME);
+    }
+
+    /** The id of the ledger in a data directory, with shards that of shard 0; null if there is none. Changes nothing. */
+    public static @Nullable LedgerId ledgerId(Path root) throws IOException {
+        return has(root, "ledger") ? Ledger.idOf(DISK, root.resolve("ledger")) : null;
     }
 
     /** Makes a restored directory a copy whose server contacts nobody. */

@@ -23,7 +23,11 @@ final class DutyFindings {
         try {
             List<Finding> findings = new ArrayList<>();
             findings.add(Finding.ok(SECTION, "scope", "this process only; ask a server for its own with --url"));
-            directory.reading(Database::duties).forEach(duty -> findings.add(of(Health.ReportedDuty.of(duty), ADVICE)));
+            findings.addAll(of(
+                    directory.reading(Database::duties).stream()
+                            .map(Health.ReportedDuty::of)
+                            .toList(),
+                    ADVICE));
             return findings;
         } catch (IOException e) {
             return List.of();
@@ -41,11 +45,23 @@ final class DutyFindings {
                 advice = "read the reason in the server's log, or ask as an auditor: " + ErrorReport.text(e);
             }
         }
-        List<Finding> findings = new ArrayList<>();
-        for (Health.ReportedDuty duty : duties) {
-            findings.add(of(duty, advice));
-        }
-        return findings;
+        return of(duties, advice);
+    }
+
+    static boolean isVerification(Health.ReportedDuty duty) {
+        return duty.name().equals("scrub");
+    }
+
+    static boolean isVerificationOff(Health.ReportedDuty duty) {
+        return isVerification(duty) && duty.state().equals("off");
+    }
+
+    /** A verification that is off gets no tick here. {@link ProductionFindings} warns of it. */
+    private static List<Finding> of(List<Health.ReportedDuty> duties, String advice) {
+        return duties.stream()
+                .filter(duty -> !isVerificationOff(duty))
+                .map(duty -> of(duty, advice))
+                .toList();
     }
 
     private static Finding of(Health.ReportedDuty duty, String advice) {

@@ -1,5 +1,6 @@
 package io.blockdb.cli.doctor;
 
+import io.blockdb.cli.backend.remote.Health;
 import io.blockdb.cli.backend.remote.RemoteDatabase;
 import io.blockdb.cli.output.ErrorReport;
 import io.blockdb.client.wire.AdminCalls;
@@ -35,6 +36,7 @@ final class ProductionFindings {
         all.add("backup", all::backup);
         all.add("anchor", all::anchor);
         all.add("durability", all::durability);
+        all.add("verification", all::verification);
         all.add("members", all::members);
         return all.findings;
     }
@@ -108,6 +110,20 @@ final class ProductionFindings {
                         name,
                         "a power failure can lose the writes of the last " + millis + " ms",
                         "set database.wal_sync_interval = 0");
+    }
+
+    private Finding verification(String name) throws IOException {
+        List<Health.ReportedDuty> duties = server.execute(Health.call()).duties();
+        if (duties.stream().noneMatch(DutyFindings::isVerification)) {
+            throw new IOException("the server does not report it");
+        }
+        return duties.stream().anyMatch(DutyFindings::isVerificationOff)
+                ? Finding.warning(
+                        SECTION,
+                        name,
+                        "off in the background: damage on the disk stays unnoticed until somebody reads there",
+                        "set database.scrub_bytes_per_second; see docs/verify.md#verify-in-the-background")
+                : Finding.ok(SECTION, name, "runs in the background");
     }
 
     private Finding members(String name) throws IOException {

@@ -7,6 +7,7 @@ import static io.blockdb.cli.init.StagedFolder.writeSecret;
 import io.blockdb.access.Grant;
 import io.blockdb.access.Principal;
 import io.blockdb.access.Role;
+import io.blockdb.base.LedgerId;
 import io.blockdb.cli.backend.Accounts;
 import io.blockdb.cli.backend.EmbeddedAccounts;
 import io.blockdb.db.BackupEncryption;
@@ -50,7 +51,6 @@ final class FolderWriter {
                 if (!folder.equals(top)) {
                     createPrivate(folder);
                 }
-                write(folder.resolve(Layout.SETTINGS), SettingsText.of(plan, server));
                 for (Map.Entry<String, String> secret : secrets.entrySet()) {
                     writeSecret(folder.resolve(secret.getKey()), secret.getValue());
                 }
@@ -61,10 +61,11 @@ final class FolderWriter {
         }
         Plan.Server first = plan.servers().get(0);
         ExistingDatabase existing = plan.existing();
-        if (existing == null) {
-            createLedger(first, now);
-        } else {
-            link(first, existing);
+        LedgerId ledger = existing == null ? createLedger(first, now) : link(first, existing);
+        for (Plan.Server server : plan.servers()) {
+            for (Path folder : folderAndCopy(server)) {
+                write(folder.resolve(Layout.SETTINGS), SettingsText.of(plan, server, ledger));
+            }
         }
     }
 
@@ -108,24 +109,22 @@ final class FolderWriter {
         writeSecret(folder.resolve(Layout.KEY), issued.keyPem());
     }
 
-    /**
-     * A path in the settings would not do. On a machine that lacks the database, the server would begin an empty ledger
-     * there. With a broken link it does not start.
-     */
-    private void link(Plan.Server first, ExistingDatabase existing) throws IOException {
+    /** With a link, the settings name no path of this machine. So their copy in {@code keep} also fits a restore. */
+    private LedgerId link(Plan.Server first, ExistingDatabase existing) throws IOException {
         Files.createSymbolicLink(plan.folder(top, first).resolve(Layout.DATA), existing.directory());
         for (LedgerKey key : existing.keys()) {
             if (existing.privateKeys().has(key)) {
                 existing.privateKeys().saveTo(keep.resolve(Layout.SIGNING_KEYS), key);
             }
         }
+        return ledgerOf(existing.keys());
     }
 
     /**
      * The other members copy this ledger at their first start, and then make signing keys of their own. With shards, that
      * start makes it shard 0, and creates the others.
      */
-    private void createLedger(Plan.Server first, Instant now) throws IOException {
+    private LedgerId createLedger(Plan.Server first, Instant now) throws IOException {
         Path data = createPrivate(plan.folder(top, first).resolve(Layout.DATA));
         try (BlockDb db = BlockDb.open(
                 data,
@@ -139,6 +138,11 @@ final class FolderWriter {
             writeSecret(keep.resolve(Layout.ADMIN_TOKEN), token + "\n");
             List<LedgerKey> keys = db.keys();
             SavedKeys.inLedger(data, keys).saveTo(keep.resolve(Layout.SIGNING_KEYS), keys.get(0));
+            return ledgerOf(keys);
         }
+    }
+
+    private static LedgerId ledgerOf(List<LedgerKey> keys) {
+        return keys.get(0).key().origin().ledgerId();
     }
 }

@@ -1,6 +1,7 @@
 package io.blockdb.cli.init;
 
 import com.fasterxml.jackson.core.io.JsonStringEncoder;
+import io.blockdb.base.LedgerId;
 import io.blockdb.proof.Origin;
 import io.blockdb.settings.Peer;
 import java.util.stream.Collectors;
@@ -9,7 +10,7 @@ import java.util.stream.Collectors;
 final class SettingsText {
     private SettingsText() {}
 
-    static String of(Plan plan, Plan.Server server) {
+    static String of(Plan plan, Plan.Server server, LedgerId ledger) {
         Plan.GivenCertificate given = plan.given();
         return """
                 # Start the server in this folder, because the paths begin there: blockdb-server --config blockdb.toml
@@ -32,6 +33,10 @@ final class SettingsText {
 
                 [database]
                 data_dir = %s
+                # The server never begins or serves another ledger, also if its volume is lost.
+                ledger_id = %s
+                # It verifies its files in the background at this rate, which should be well above that of your writes.
+                scrub_bytes_per_second = "5MB"
                 """.formatted(
                                 quote(server.listensOn()),
                                 server.peer().port(),
@@ -40,7 +45,8 @@ final class SettingsText {
                                                 ? Layout.CERTIFICATE
                                                 : given.certificate().toString()),
                                 quote(given == null ? Layout.KEY : given.key().toString()),
-                                quote(Layout.DATA))
+                                quote(Layout.DATA),
+                                quote(ledger.toString()))
                 + backup(plan)
                 + cluster(plan, server);
     }

@@ -1,5 +1,6 @@
 package io.blockdb.raft.group;
 
+import io.blockdb.base.LedgerId;
 import io.blockdb.db.Options;
 import io.blockdb.raft.clock.AgreedClock;
 import io.blockdb.raft.tls.ClusterSecret;
@@ -25,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  * @param credentials a shared secret or a certificate; null: connections between members are neither encrypted nor checked
  * @param open whether the Raft port may listen beyond the loopback address without credentials
  * @param policy how the program protects the data from its clients. The others see it as {@link MemberStatus#policy}
+ * @param ledgerId the only ledger whose cluster this member forms or joins, with shards that of shard 0; null: any
  */
 public record MemberConfig(
         String nodeId,
@@ -39,7 +41,8 @@ public record MemberConfig(
         Options options,
         @Nullable MemberCredentials credentials,
         boolean open,
-        String policy) {
+        String policy,
+        @Nullable LedgerId ledgerId) {
     /** Leaves this member's own address out of the list, and gives the options an {@link AgreedClock}. */
     public MemberConfig {
         peers = peers.stream().filter(peer -> !peer.equals(raftAddress)).toList();
@@ -75,7 +78,8 @@ public record MemberConfig(
                 options,
                 null,
                 false,
-                "");
+                "",
+                null);
     }
 
     /** The same member with a secret. */
@@ -93,7 +97,8 @@ public record MemberConfig(
                 options,
                 value,
                 open,
-                policy);
+                policy,
+                ledgerId);
     }
 
     /** The same member with another database. */
@@ -111,7 +116,8 @@ public record MemberConfig(
                 how,
                 credentials,
                 open,
-                policy);
+                policy,
+                ledgerId);
     }
 
     /** The same member with other times. */
@@ -129,6 +135,7 @@ public record MemberConfig(
                 options,
                 credentials,
                 open,
-                policy);
+                policy,
+                ledgerId);
     }
 }

@@ -1,5 +1,6 @@
 package io.blockdb.raft.membership;
 
+import io.blockdb.base.LedgerId;
 import io.blockdb.raft.group.MemberInfo;
 import io.blockdb.raft.log.Generation;
 import io.blockdb.raft.recovery.FormerLog;
@@ -155,6 +156,31 @@ public final class BootstrapPlanner {
                         + " what it waits for" + IF_MOVED);
             }
         }
+    }
+
+    /**
+     * Servers that have all lost their volumes must not begin another ledger, and an empty one must not copy a foreign ledger.
+     *
+     * @param expected null if any ledger will do
+     * @param source the server that would form the cluster, or a member of the cluster to join
+     */
+    static void requireLedger(@Nullable LedgerId expected, MemberInfo source) throws IOException {
+        if (expected == null || expected.toString().equals(source.ledgerId())) {
+            return;
+        }
+        String problem = "database.ledger_id: expected ledger " + expected + ", but ";
+        if (!source.ledgerId().isEmpty()) {
+            throw new IOException(
+                    problem + source.nodeId() + " at " + source.httpAddress() + " holds ledger " + source.ledgerId()
+                            + ". Correct that address in --peers or --join, or that server's data directory");
+        }
+        throw new IOException(
+                source.group() != null
+                        ? "waiting for " + source.nodeId() + " to fetch the ledger of its cluster"
+                        : problem
+                                + "all members are empty, so no cluster forms. Start one with the volume or the --data-dir that"
+                                + " has the ledger. If it is lost, stop one member, empty its data directory, and run"
+                                + " 'blockdb-cli restore' there");
     }
 
     /** Each of two histories may have acknowledged writes that the other lacks, so only the operator may give one up. */

@@ -295,6 +295,9 @@ public final class LifecycleRunner {
         config.peers().forEach(peer -> answers.add(peers.infoAt(peer)));
         MemberInfo own = peers.self();
         Step step = BootstrapPlanner.decide(own, answers, config.peers(), files.onlyJoins());
+        if (step instanceof Step.Form form) {
+            BootstrapPlanner.requireLedger(config.ledgerId(), form.node());
+        }
         List<String> founders = new ArrayList<>(config.peers());
         founders.add(config.raftAddress());
         boolean forms = step instanceof Step.Replay || step instanceof Step.Form;
@@ -321,6 +324,9 @@ public final class LifecycleRunner {
     }
 
     private Event copy(MemberInfo member) throws IOException {
+        if (shard == 0) {
+            BootstrapPlanner.requireLedger(config.ledgerId(), member);
+        }
         replica.requireBeginningOf(member);
         leader = member.leader();
         if (leader.isEmpty()) {

@@ -60,7 +60,8 @@ final class MemberSettings {
                 options,
                 credentials(config, certificate),
                 true, // Whether it may be unprotected was decided when the server started (Exposure).
-                AccessPolicy.of(config).text());
+                AccessPolicy.of(config).text(),
+                config.get(DatabaseSettings.LEDGER_ID).orElse(null));
     }
 
     /** What this server shows to other members; null for nothing. */

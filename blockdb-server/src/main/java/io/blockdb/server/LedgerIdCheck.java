@@ -1,0 +1,45 @@
+package io.blockdb.server;
+
+import io.blockdb.base.LedgerId;
+import io.blockdb.db.MemberFiles;
+import io.blockdb.server.config.ClusterSettings;
+import io.blockdb.server.config.ServerConfig;
+import io.blockdb.settings.DatabaseSettings;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/**
+ * Compares the data directory with {@code database.ledger_id}, before the server opens it or listens. Otherwise a lost volume
+ * or a wrong path would begin an empty ledger, which has no admin and takes the backup's URL.
+ */
+final class LedgerIdCheck {
+    private LedgerIdCheck() {}
+
+    /** An empty member passes. It compares the id itself, before it joins or forms a cluster. */
+    static void require(ServerConfig config) throws IOException {
+        LedgerId expected = config.get(DatabaseSettings.LEDGER_ID).orElse(null);
+        if (expected == null) {
+            return;
+        }
+        Path directory = config.get(DatabaseSettings.DATA_DIR);
+        LedgerId found = MemberFiles.ledgerId(directory);
+        if (expected.equals(found) || (found == null && mayJoin(config, directory))) {
+            return;
+        }
+        throw new IOException("database.ledger_id: expected ledger " + expected + " in " + directory.toAbsolutePath()
+                + ", found " + (found == null ? "none" : "ledger " + found)
+                + ". Mount its volume, or name its directory with --data-dir. BLOCKDB_DATA_DIR, which the container image"
+                + " sets, overrides the settings file. "
+                + (found == null
+                        ? "If the ledger is lost, run 'blockdb-cli restore'"
+                        : "To serve this other ledger, give it its own settings and its own backup"));
+    }
+
+    /** A former member needs no peers in its settings, because its cluster can invite it. */
+    private static boolean mayJoin(ServerConfig config, Path directory) {
+        return !config.peers().isEmpty()
+                || config.get(ClusterSettings.JOIN).isPresent()
+                || (config.clustered() && Files.exists(directory.resolve("raft/PEER")));
+    }
+}

@@ -1,16 +1,20 @@
-# A cluster of three members. Load the image into your registry or nodes, and make the secret that the members share:
+# A cluster of three members, with TLS, authentication and a backup. Load the image into your registry or nodes. Then:
 #
-#   kubectl create secret generic blockdb --from-literal=cluster-secret="$(openssl rand -hex 32)"
+#   blockdb-cli init cluster --host blockdb --backup-url s3://books/db \
+#     --peers blockdb-0:blockdb-0.blockdb-members:8080,blockdb-1:blockdb-1.blockdb-members:8080,blockdb-2:blockdb-2.blockdb-members:8080
+#   for m in blockdb-0 blockdb-1 blockdb-2; do kubectl create secret generic $m --from-file=cluster/keep/$m; done
+#   kubectl create secret generic blockdb-aws --from-env-file=aws.env      if the bucket needs variables; see docs/s3.md
+#
+# Move the ledger to the first member's volume, as first-volume.yaml says. Without it, the members wait, and form no cluster. Then:
+#
 #   kubectl apply -f deploy/kubernetes/blockdb.yaml
+#   kubectl port-forward blockdb-0 8080
 #
-# This writes a backup to the volume backups of the first member:
+# Follow the other steps that init has printed, with the URL below. This writes a backup copy to the first member's volume backups:
 #
-#   kubectl exec blockdb-0 -- blockdb-cli --url http://127.0.0.1:8080 backup nightly
+#   blockdb-cli --url https://localhost:8080 backup nightly
 #
-# Kubernetes adds no volume to a StatefulSet that exists. If yours has none for backups, run this before you apply the file.
-# It keeps the pods and their data: kubectl delete statefulset blockdb --cascade=orphan
-#
-# Authentication is off. The network policy lets only pods with the label blockdb-client: "true" reach the port for clients.
+# The network policy lets only pods with the label blockdb-client: "true" reach the port for clients.
 # Not every network of Kubernetes enforces such policies.
 ---
 apiVersion: v1
@@ -73,19 +77,18 @@ spec:
       containers:
         - name: blockdb
           image: blockdb:0.4.0
+          # The paths of the settings begin in the member's folder. The image sets the data directory to the volume.
+          command: [sh, -c, 'cd "/etc/blockdb/$MEMBER" && exec blockdb-server --config blockdb.toml']
           env:
-            - name: BLOCKDB_CLUSTER_ID
+            - name: MEMBER
               valueFrom:
                 fieldRef: { fieldPath: metadata.name }
-            - name: BLOCKDB_PEERS
-              value: blockdb-0:blockdb-0.blockdb-members:8080,blockdb-1:blockdb-1.blockdb-members:8080,blockdb-2:blockdb-2.blockdb-members:8080
-            - name: CLUSTER_SECRET
-              valueFrom:
-                secretKeyRef: { name: blockdb, key: cluster-secret }
+          envFrom:
+            - secretRef: { name: blockdb-aws, optional: true }
           ports:
             - { name: http, containerPort: 8080 }
             - { name: raft, containerPort: 9080 }
-          # The probes stay as they are with TLS, because the server also answers them in plain HTTP.
+          # The port has TLS, but the server also answers the probes in plain HTTP.
           # A large ledger takes a while to open, but the server answers meanwhile.
           startupProbe:
             httpGet: { path: /health/live, port: http }
@@ -111,9 +114,19 @@ spec:
             - { name: data, mountPath: /var/lib/blockdb }
             - { name: backups, mountPath: /var/backups/blockdb }
             - { name: tmp, mountPath: /tmp }
+            # All pods have one template. With subPathExpr each would see only its own folder, but no renewed certificate.
+            - { name: blockdb-0, mountPath: /etc/blockdb/blockdb-0 }
+            - { name: blockdb-1, mountPath: /etc/blockdb/blockdb-1 }
+            - { name: blockdb-2, mountPath: /etc/blockdb/blockdb-2 }
       volumes:
         - name: tmp
           emptyDir: {}
+        - name: blockdb-0
+          secret: { secretName: blockdb-0, defaultMode: 0440 }
+        - name: blockdb-1
+          secret: { secretName: blockdb-1, defaultMode: 0440 }
+        - name: blockdb-2
+          secret: { secretName: blockdb-2, defaultMode: 0440 }
   volumeClaimTemplates:
     - metadata: { name: data }
       spec:

@@ -26,6 +26,8 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.LoggerFactory;
 
 /**
  * All routes, and what happens before and after each request.
@@ -53,6 +55,7 @@ public final class HttpRouter {
     private final QueryParameters parameters;
     private final HttpResponseSender delivery;
     private final MemoryBudget memory;
+    private final AtomicBoolean grpcRefused = new AtomicBoolean();
 
     HttpRouter(
             ServerConfig settings,
@@ -157,16 +160,18 @@ public final class HttpRouter {
                 && String.valueOf(ctx.contentType()).startsWith("application/grpc");
     }
 
-    /** Clients of gRPC hide the body of an error, and show only these headers. */
-    private static void refuseGrpc(Context ctx) {
+    /** Clients of gRPC hide the body of an error. Some also hide these headers of a 404, so the log has the cause too. */
+    private void refuseGrpc(Context ctx) {
+        String cause =
+                "gRPC needs HTTP/2, but a call has arrived over HTTP/1.1. With TLS, the server chooses HTTP/1.1 if a"
+                        + " proxy offers both. Let the proxy pass TCP through, or offer only h2: see docs/proxy.md";
+        if (grpcRefused.compareAndSet(false, true)) {
+            LoggerFactory.getLogger(HttpRouter.class).warn(cause);
+        }
         ctx.status(404)
                 .contentType("application/grpc")
                 .header("grpc-status", "12") // UNIMPLEMENTED
-                .header(
-                        "grpc-message",
-                        "gRPC needs HTTP/2, but this call has arrived over HTTP/1.1. With TLS, the server chooses"
-                                + " HTTP/1.1 if a proxy offers both. Let the proxy pass TCP through, or offer only h2:"
-                                + " see docs/proxy.md");
+                .header("grpc-message", cause);
     }
 
     private void finish(Context ctx) {

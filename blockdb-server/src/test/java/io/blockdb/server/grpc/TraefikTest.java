@@ -1,6 +1,7 @@
 package io.blockdb.server.grpc;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.server.http.RunningServer;
@@ -8,6 +9,7 @@ import io.blockdb.server.security.tls.Identity;
 import io.blockdb.testing.Await;
 import io.blockdb.testing.Ports;
 import io.blockdb.testing.Program;
+import io.grpc.TlsChannelCredentials;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -17,6 +19,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.ThrowingConsumer;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A server with TLS behind a real Traefik. Both listen on the loopback address. */
@@ -39,24 +42,35 @@ class TraefikTest {
     private Path temp;
 
     @Test
-    void theManualsConfigurationServesHttpAndGrpc() throws Exception {
+    void theManualsConfigurationServesHttpAndGrpc() throws Throwable {
         Matcher block = Pattern.compile("(?s)```yaml\n(.*?)```").matcher(Files.readString(Path.of("../docs/proxy.md")));
         assertTrue(block.find());
 
-        String answer = putThrough(block.group(1).replace("db.example", "localhost"));
-        assertTrue(answer.contains("\"sequence\""), answer);
+        String grpcurl = Program.GRPCURL.require();
+
+        through(block.group(1).replace("db.example", "localhost"), port -> {
+            String put = "{\"key\":\"aw==\",\"value\":\"dg==\"}";
+            String answer =
+                    output(grpcurl, "-cacert", "cert.pem", "-d", put, "localhost:" + port, GrpcClient.SERVICE + "Put");
+            assertTrue(answer.contains("\"sequence\""), answer);
+        });
     }
 
     @Test
-    void aCallThatArrivesOverHttp1LearnsTheCause() throws Exception {
-        String answer = putThrough(ENDING_TLS);
-        assertTrue(answer.contains("gRPC needs HTTP/2") && answer.contains("pass TCP through"), answer);
+    void aCallThatArrivesOverHttp1LearnsTheCause() throws Throwable {
+        through(ENDING_TLS, port -> {
+            var trust = TlsChannelCredentials.newBuilder()
+                    .trustManager(temp.resolve("cert.pem").toFile());
+            try (GrpcClient grpc = new GrpcClient(port, trust.build())) {
+                Exception refusal = assertThrows(Exception.class, () -> grpc.call(GrpcClient.get("", "k")));
+                assertTrue(refusal.getMessage().contains("gRPC needs HTTP/2"), refusal::toString);
+            }
+        });
     }
 
-    /** Waits until HTTP works through Traefik, and returns what grpcurl prints for a put. */
-    private String putThrough(String configuration) throws Exception {
+    /** Hands over Traefik's port once HTTP works through it. */
+    private void through(String configuration, ThrowingConsumer<Integer> calls) throws Throwable {
         String curl = Program.CURL.require();
-        String grpcurl = Program.GRPCURL.require();
         String program = Program.TRAEFIK.require();
         Identity identity = Identity.make(temp, "EC", "server");
         Path certificate = identity.writeCertificate(temp.resolve("cert.pem"));
@@ -89,18 +103,7 @@ class TraefikTest {
                     return output(curl, "-s", "--cacert", "cert.pem", "https://localhost:" + port + "/api/v1/tables")
                             .contains("\"default\"");
                 });
-                return output(
-                        grpcurl,
-                        "-import-path",
-                        Path.of("src/main/proto").toAbsolutePath().toString(),
-                        "-proto",
-                        "blockdb/v1/blockdb.proto",
-                        "-cacert",
-                        "cert.pem",
-                        "-d",
-                        "{\"key\":\"aw==\",\"value\":\"dg==\"}",
-                        "localhost:" + port,
-                        GrpcClient.SERVICE + "Put");
+                calls.accept(port);
             } finally {
                 traefik.destroyForcibly().waitFor();
             }

@@ -69,6 +69,7 @@ final class JoiningReplica implements LifecycleRunner.Replica {
     @Override
     public void initializeLedger() throws IOException {
         replica.clocks.requireTimeOfFounders();
+        host.config.founderCheck().run(shard, replica.openDatabase());
         initializer.initializeLedger(replica);
     }
 

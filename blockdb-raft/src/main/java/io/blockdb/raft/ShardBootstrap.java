@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,14 +40,17 @@ final class ShardBootstrap {
 
     /** Does this server's part while another one forms the cluster. */
     void assist() throws IOException {
+        List<Integer> own = new ArrayList<>();
         for (int shard = 1; shard < host.settings.shards(); shard++) {
             if (host.member(shard) != null) {
                 MemberInfo best = best(shard);
                 if (best != null && isOwn(best)) {
-                    form(shard);
+                    own.add(shard);
                 }
             }
         }
+        check(own);
+        form(own);
     }
 
     /**
@@ -69,22 +73,35 @@ final class ShardBootstrap {
         if (!waiting.isEmpty()) {
             throw new IOException(waiting);
         }
+        List<Integer> own = IntStream.range(1, copies.size())
+                .filter(shard -> isOwn(copies.get(shard)))
+                .boxed()
+                .toList();
+        check(own);
         reportBrokenTransactions(copies);
-        for (int shard = 1; shard < host.settings.shards(); shard++) {
-            if (isOwn(copies.get(shard))) {
-                form(shard);
-            }
-        }
+        form(own);
     }
 
     private boolean isOwn(MemberInfo copy) {
         return copy.nodeId().equals(host.config.nodeId());
     }
 
-    private void form(int shard) throws IOException {
-        RaftMember member = host.member(shard);
-        if (member != null) {
-            member.lifecycle.form();
+    /** All checks come first, so that a refusal leaves no group half formed. */
+    private void check(List<Integer> shards) throws IOException {
+        for (int shard : shards) {
+            RaftMember member = host.member(shard);
+            if (member != null) {
+                host.config.founderCheck().run(shard, member.openDatabase());
+            }
+        }
+    }
+
+    private void form(List<Integer> shards) throws IOException {
+        for (int shard : shards) {
+            RaftMember member = host.member(shard);
+            if (member != null) {
+                member.lifecycle.form();
+            }
         }
     }
 

@@ -59,7 +59,8 @@ class FailingFollowerTest {
                     null,
                     false,
                     "",
-                    null));
+                    null,
+                    MemberConfig.FounderCheck.NONE));
         }
         members.awaitSettled();
         members.makeLeader("a");

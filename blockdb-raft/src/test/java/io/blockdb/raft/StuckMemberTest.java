@@ -87,7 +87,8 @@ class StuckMemberTest {
                 null,
                 false,
                 "",
-                null));
+                null,
+                MemberConfig.FounderCheck.NONE));
     }
 
     private void fill(int megabytes) throws IOException {

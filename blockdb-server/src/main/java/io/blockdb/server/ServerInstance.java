@@ -10,6 +10,7 @@ import io.blockdb.server.admin.LedgerServices;
 import io.blockdb.server.anchors.AnchorScheduler;
 import io.blockdb.server.anchors.WitnessSetup;
 import io.blockdb.server.backup.BackupTask;
+import io.blockdb.server.backup.FirstStartCheck;
 import io.blockdb.server.config.ClusterSettings;
 import io.blockdb.server.config.FileDescriptorBudget;
 import io.blockdb.server.config.NetworkExposure;
@@ -194,8 +195,9 @@ record ServerInstance(
 
     /** A member of a cluster, or a node that is alone: then Raft is not even loaded. */
     private static Node startNode(ServerConfig config, Options options) throws IOException {
+        FirstStartCheck firstStart = new FirstStartCheck(config);
         if (config.clustered()) {
-            return MemberNode.start(config, options);
+            return MemberNode.start(config, options, firstStart::checkLedger);
         }
         if (Files.exists(config.get(DatabaseSettings.DATA_DIR).resolve("shards"))) {
             throw new IOException(
@@ -205,6 +207,7 @@ record ServerInstance(
         if (MemberFiles.namesMembers(config.get(DatabaseSettings.DATA_DIR))) {
             MemberNode.leaveFormerCluster(config);
         }
+        firstStart.checkDirectory(options);
         return EmbeddedNode.start(
                 config.get(DatabaseSettings.DATA_DIR),
                 options,

@@ -115,6 +115,11 @@ final class Machine implements AutoCloseable {
         cable = wired ? new Cable(port + Ports.MEMBER_DISTANCE) : null;
     }
 
+    /** Returns when the server serves, or throws why it does not start. */
+    void awaitOpen() throws IOException {
+        Objects.requireNonNull(server).node().awaitOpen();
+    }
+
     /** Sets how far its clock is ahead, at once and for later starts. */
     void setClockOffset(Duration offset) {
         clockOffsetMicros = TimeUnit.MICROSECONDS.convert(offset);

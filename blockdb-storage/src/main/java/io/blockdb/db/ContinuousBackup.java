@@ -3,11 +3,13 @@ package io.blockdb.db;
 import io.blockdb.base.Internal;
 import io.blockdb.bucket.Bucket;
 import io.blockdb.db.backup.BucketAudit;
+import io.blockdb.db.backup.BucketEndReader;
 import io.blockdb.db.backup.BucketMaintainer;
 import io.blockdb.db.backup.BucketObjects;
 import io.blockdb.db.backup.BucketWriter;
 import io.blockdb.db.backup.MissingBackupKeys;
 import io.blockdb.db.backup.SourceLedgers;
+import io.blockdb.db.copies.BackupEnd;
 import io.blockdb.db.copies.BackupHost;
 import io.blockdb.db.copies.BucketMaintenance;
 import io.blockdb.db.copies.BucketPolicy;
@@ -133,6 +135,11 @@ public final class ContinuousBackup {
     /** By shard: the erasures with a smaller sequence have reached the bucket. Empty if nothing is known. */
     public List<Long> erasedBelow() {
         return writer.erasedBelow();
+    }
+
+    /** Reads where a restore would end. Writes nothing. */
+    public static BackupEnd endOf(Bucket bucket, BackupEncryption keys) throws IOException {
+        return BucketEndReader.read(BucketObjects.forWriting(bucket, keys));
     }
 
     /** Whether a bucket has a continuous backup. */

@@ -1,10 +1,12 @@
 package io.blockdb.raft.group;
 
 import io.blockdb.base.LedgerId;
+import io.blockdb.db.BlockDb;
 import io.blockdb.db.Options;
 import io.blockdb.raft.clock.AgreedClock;
 import io.blockdb.raft.tls.ClusterSecret;
 import io.blockdb.raft.tls.MemberCredentials;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -27,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  * @param open whether the Raft port may listen beyond the loopback address without credentials
  * @param policy how the program protects the data from its clients. The others see it as {@link MemberStatus#policy}
  * @param ledgerId the only ledger whose cluster this member forms or joins, with shards that of shard 0; null: any
+ * @param founderCheck decides whether this server may form a group from its own copy of a ledger
  */
 public record MemberConfig(
         String nodeId,
@@ -42,7 +45,17 @@ public record MemberConfig(
         @Nullable MemberCredentials credentials,
         boolean open,
         String policy,
-        @Nullable LedgerId ledgerId) {
+        @Nullable LedgerId ledgerId,
+        FounderCheck founderCheck) {
+    /** Runs when all peers have answered and none has more blocks, and before anything is written to the ledger. */
+    @FunctionalInterface
+    public interface FounderCheck {
+        FounderCheck NONE = (shard, database) -> {};
+
+        /** @throws IOException with the reason, if no group may form now */
+        void run(int shard, BlockDb database) throws IOException;
+    }
+
     /** Leaves this member's own address out of the list, and gives the options an {@link AgreedClock}. */
     public MemberConfig {
         peers = peers.stream().filter(peer -> !peer.equals(raftAddress)).toList();
@@ -79,7 +92,8 @@ public record MemberConfig(
                 null,
                 false,
                 "",
-                null);
+                null,
+                FounderCheck.NONE);
     }
 
     /** The same member with a secret. */
@@ -98,7 +112,8 @@ public record MemberConfig(
                 value,
                 open,
                 policy,
-                ledgerId);
+                ledgerId,
+                founderCheck);
     }
 
     /** The same member with another database. */
@@ -117,7 +132,8 @@ public record MemberConfig(
                 credentials,
                 open,
                 policy,
-                ledgerId);
+                ledgerId,
+                founderCheck);
     }
 
     /** The same member with other times. */
@@ -136,6 +152,7 @@ public record MemberConfig(
                 credentials,
                 open,
                 policy,
-                ledgerId);
+                ledgerId,
+                founderCheck);
     }
 }

@@ -3,6 +3,7 @@ package io.blockdb.server.backup;
 import io.blockdb.db.BackupShard;
 import io.blockdb.db.BackupSource;
 import io.blockdb.db.BlockDb;
+import io.blockdb.db.copies.BackupEnd;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.raft.ShardService;
@@ -39,6 +40,14 @@ record BackupFeed(List<BackupShard> shards, BackupSource.Cuts cuts) {
         return new BackupFeed(
                 List.of(new OwnLedger(node)),
                 () -> List.of(current(node).engine().publishedBlocks() - 1));
+    }
+
+    /** As {@link BackupEnd#requireNotAhead}, for all ledgers. */
+    void requireNotBehind(BackupEnd end) throws IOException {
+        List<Long> heights = cuts.take();
+        for (int shard = 0; shard < shards.size(); shard++) {
+            end.requireNotAhead(shard, heights.get(shard) + 1, shards.get(shard)::syncedFrames);
+        }
     }
 
     /** A ledger that is behind or damaged lacks blocks and erasures, and would look like another history. */

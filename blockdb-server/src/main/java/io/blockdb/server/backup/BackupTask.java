@@ -71,7 +71,12 @@ public final class BackupTask implements AutoCloseable {
     private final Bucket dataDirectory;
     private final String keyId;
 
-    /** Null if the settings name no bucket. */
+    private final BackupEncryption keys;
+    private final BackupFeed feed;
+
+    /** Both are null if the settings name no bucket. */
+    private final @Nullable Bucket bucket;
+
     private final @Nullable ContinuousBackup backup;
 
     private final NodeBackupHost host;
@@ -110,6 +115,9 @@ public final class BackupTask implements AutoCloseable {
     /** When the next upload is due. Only the rounds use it. */
     private long uploadAtNanos = System.nanoTime();
 
+    /** Whether a round has found that the bucket is not ahead. Only the rounds use it. */
+    private boolean compared;
+
     /** Shows each read of a shard as progress, because a first upload may take hours. */
     private record Observed(BackupShard shard, List<Duty> duties) implements BackupShard {
         @Override
@@ -133,7 +141,7 @@ public final class BackupTask implements AutoCloseable {
     /** Begins to work, if the settings name a bucket. */
     public BackupTask(Node node, ServerConfig config, NodeDuties duties) {
         Path directory = config.get(DatabaseSettings.DATA_DIR).toAbsolutePath().normalize();
-        Bucket bucket = config.backupBucket();
+        this.bucket = config.backupBucket();
         this.node = node;
         this.interval = config.get(BackupSettings.INTERVAL);
         Duration lock = config.get(BackupSettings.LOCK);
@@ -141,7 +149,7 @@ public final class BackupTask implements AutoCloseable {
                 ? PAUSE_MAX
                 : Collections.min(List.of(PAUSE_MAX, lock.dividedBy(8).plus(HURRY)));
         this.dataDirectory = Buckets.open(directory.toString(), Map.of());
-        BackupEncryption keys = readKeys(config);
+        this.keys = readKeys(config);
         this.keyId = keys.ids().stream().findFirst().orElse("");
         this.host = new NodeBackupHost(node, config.clustered(), directory, bucket == null ? "" : bucket.url(), keyId);
         this.copying = duty("backup", "writing the continuous backup", this::round)
@@ -168,7 +176,7 @@ public final class BackupTask implements AutoCloseable {
                         () -> maintain(work -> !closing && work.pack(dataDirectory)))
                 .check(DutyStatus.State.OVERDUE, () -> finding(BucketMaintenance::damage));
         List<Duty> all = List.of(copying, erasing, locking, packing);
-        BackupFeed feed = BackupFeed.of(node);
+        this.feed = BackupFeed.of(node);
         List<BackupShard> shards = feed.shards().stream()
                 .<BackupShard>map(shard -> new Observed(shard, all))
                 .toList();
@@ -348,7 +356,8 @@ public final class BackupTask implements AutoCloseable {
             if (hasStopped()) {
                 return StepResult.stopped(stopped);
             }
-            if (finished || !node.opened().isDone()) {
+            // A refused start must not record the backup as seen, or the next start would not be checked.
+            if (finished || !node.opened().isDone() || node.opened().isCompletedExceptionally()) {
                 finished = last;
                 return StepResult.STANDBY.nextIn(HURRY);
             }
@@ -387,6 +396,11 @@ public final class BackupTask implements AutoCloseable {
             uploadAtNanos = begin + interval.toNanos();
             follow(writer);
             return StepResult.STANDBY;
+        }
+        if (!compared) {
+            // The writer would find that too, but only after it has waited for the server that has crashed.
+            feed.requireNotBehind(ContinuousBackup.endOf(Objects.requireNonNull(bucket), keys));
+            compared = true;
         }
         if (begin - uploadAtNanos < 0 && waiting.get() == 0) {
             writer.watch();

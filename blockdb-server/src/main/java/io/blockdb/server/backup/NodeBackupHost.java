@@ -118,6 +118,12 @@ final class NodeBackupHost implements BackupHost {
         }
     }
 
+    /** Whether a server on a data directory has last seen its backup at a URL. */
+    static boolean hasSeen(Path directory, String url) throws IOException {
+        WriterFile file = read(directory);
+        return file != null && file.url().equals(url);
+    }
+
     boolean hasSeenBackup() {
         return remembered;
     }
@@ -131,13 +137,18 @@ final class NodeBackupHost implements BackupHost {
     }
 
     private synchronized WriterFile file() throws IOException {
+        WriterFile file = read(directory);
+        return file != null ? file : write(new WriterFile(UUID.randomUUID().toString(), "", ""));
+    }
+
+    private static @Nullable WriterFile read(Path directory) throws IOException {
         Path path = directory.resolve(FILE_NAME);
         List<String> lines = Files.exists(path)
                 ? new String(Files.readAllBytes(path), UTF_8).lines().toList()
                 : List.of();
         return lines.size() >= 2
                 ? new WriterFile(lines.get(0), lines.get(1), lines.size() > 2 ? lines.get(2) : "")
-                : write(new WriterFile(UUID.randomUUID().toString(), "", ""));
+                : null;
     }
 
     /** A torn write costs only a wait for the lease. */

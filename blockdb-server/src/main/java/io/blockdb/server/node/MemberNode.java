@@ -1,5 +1,6 @@
 package io.blockdb.server.node;
 
+import io.blockdb.db.BlockDb;
 import io.blockdb.db.MemberFiles;
 import io.blockdb.db.Options;
 import io.blockdb.db.ReadOnlyException;
@@ -9,6 +10,7 @@ import io.blockdb.raft.ShardedMember;
 import io.blockdb.raft.calls.MemberRefusedException;
 import io.blockdb.raft.clock.AgreedClock;
 import io.blockdb.raft.group.MemberConfig;
+import io.blockdb.raft.group.MemberConfig.FounderCheck;
 import io.blockdb.raft.group.MemberStatus;
 import io.blockdb.raft.membership.FormerCluster;
 import io.blockdb.server.config.ClusterSettings;
@@ -39,6 +41,7 @@ public final class MemberNode extends ReplicaNode {
 
     private final @Nullable NodeShards shards;
     private final Options options;
+    private final FounderCheck founderCheck;
 
     /** Why this server takes no writes until it starts again; empty if it does. */
     private final String readOnly;
@@ -49,6 +52,7 @@ public final class MemberNode extends ReplicaNode {
 
     private volatile @Nullable RaftMember member;
     private volatile String waitingFor = "the database is being opened";
+    private volatile @Nullable IOException refusal;
     private volatile boolean stopped;
     private volatile boolean stopAnnounced;
     private final Map<String, Function<byte[], CompletableFuture<byte[]>>> topics = new ConcurrentHashMap<>();
@@ -60,7 +64,7 @@ public final class MemberNode extends ReplicaNode {
     /** The policy of the majority, and the answers that it was worked out from. */
     private record Vote(List<MemberStatus> members, AccessPolicy policy) {}
 
-    private MemberNode(ServerConfig config, Options options) throws IOException {
+    private MemberNode(ServerConfig config, Options options, FounderCheck founderCheck) throws IOException {
         super(
                 config,
                 new DiskSpaceMonitor(
@@ -69,6 +73,7 @@ public final class MemberNode extends ReplicaNode {
                         config.get(DatabaseSettings.DISK_WATERMARK)),
                 options.environment().clock());
         this.shards = config.get(ClusterSettings.SHARDS) > 1 ? new NodeShards(this) : null;
+        this.founderCheck = founderCheck;
         this.certificate = certificateOf(config);
         String past = MemberFiles.refusalOfPastShards(config.get(DatabaseSettings.DATA_DIR));
         this.readOnly = past.isEmpty() ? "" : past + ", and start the server again";
@@ -81,7 +86,12 @@ public final class MemberNode extends ReplicaNode {
 
     /** Starts a member and returns at once. {@link #status} says what it waits for, {@link #awaitOpen} how that ended. */
     public static MemberNode start(ServerConfig config, Options options) throws IOException {
-        MemberNode node = new MemberNode(config, AgreedClock.install(options));
+        return start(config, options, FounderCheck.NONE);
+    }
+
+    /** @param founderCheck its failure ends the start */
+    public static MemberNode start(ServerConfig config, Options options, FounderCheck founderCheck) throws IOException {
+        MemberNode node = new MemberNode(config, AgreedClock.install(options), founderCheck);
         node.starting.setDaemon(true);
         node.starting.start();
         return node;
@@ -106,6 +116,10 @@ public final class MemberNode extends ReplicaNode {
                 if (stopped) {
                     throw new UnavailableException("the server is stopping");
                 }
+                IOException refused = refusal;
+                if (refused != null) {
+                    throw refused;
+                }
                 waitingFor = reason;
                 LockSupport.parkNanos(LOOK_NANOS);
             }
@@ -116,6 +130,15 @@ public final class MemberNode extends ReplicaNode {
         } catch (IOException | RuntimeException | Error e) {
             waitingFor = "this server cannot become a member of the cluster: " + e.getMessage();
             entered.completeExceptionally(e);
+        }
+    }
+
+    private void checkAsFounder(int shard, BlockDb database) throws IOException {
+        try {
+            founderCheck.run(shard, database);
+        } catch (IOException e) {
+            refusal = e;
+            throw e;
         }
     }
 
@@ -175,7 +198,7 @@ public final class MemberNode extends ReplicaNode {
     private MemberConfig settings() throws IOException {
         for (; ; ) {
             try {
-                return MemberSettings.of(config, options, certificate);
+                return MemberSettings.of(config, options, certificate, this::checkAsFounder);
             } catch (UnavailableException e) {
                 if (stopped) {
                     throw e;

@@ -29,7 +29,11 @@ final class MemberSettings {
      *
      * @throws UnavailableException if this server's own address is not known yet
      */
-    static MemberConfig of(ServerConfig config, Options options, @Nullable MemberCertificateLoader certificate)
+    static MemberConfig of(
+            ServerConfig config,
+            Options options,
+            @Nullable MemberCertificateLoader certificate,
+            MemberConfig.FounderCheck founderCheck)
             throws IOException {
         List<Peer> peers = new ArrayList<>(config.peers());
         String join = config.get(ClusterSettings.JOIN).orElse(null);
@@ -61,7 +65,8 @@ final class MemberSettings {
                 credentials(config, certificate),
                 true, // Whether it may be unprotected was decided when the server started (Exposure).
                 AccessPolicy.of(config).text(),
-                config.get(DatabaseSettings.LEDGER_ID).orElse(null));
+                config.get(DatabaseSettings.LEDGER_ID).orElse(null),
+                founderCheck);
     }
 
     /** What this server shows to other members; null for nothing. */

@@ -1,0 +1,220 @@
+package io.blockdb.server;
+
+import static io.blockdb.testing.Await.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.blockdb.bucket.Buckets;
+import io.blockdb.db.BackupEncryption;
+import io.blockdb.db.BackupRefusedException;
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.ContinuousBackup;
+import io.blockdb.db.MemberFiles;
+import io.blockdb.db.Options;
+import io.blockdb.db.Restore;
+import io.blockdb.db.RestoreRequest;
+import io.blockdb.server.Machine.Answer;
+import io.blockdb.testing.Directories;
+import io.blockdb.testing.Ports;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A backup copy has a value whose erasure only the encrypted continuous backup has. */
+@Tag("gate")
+class FirstStartTest {
+    private static final String READ = "/api/v1/get/17?table=people";
+
+    @TempDir
+    Path root;
+
+    private final Map<String, String> settings = new HashMap<>(Machines.SMALL);
+    private Machine machine;
+    private Path bucket;
+    private BackupEncryption keys;
+
+    @BeforeEach
+    void configure() throws IOException {
+        machine = new Machine("node1", root.resolve("data"), Ports.reserveForMember(), false);
+        bucket = root.resolve("bucket");
+        keys = BackupEncryption.generate(root.resolve("backup.key"), false);
+        settings.put("backup.url", bucket.toString());
+        settings.put("backup.key_file", root.resolve("backup.key").toString());
+        settings.put("database.backup_dir", root.resolve("copies").toString());
+    }
+
+    @AfterEach
+    void stop() throws IOException {
+        machine.close();
+    }
+
+    private void start() throws IOException {
+        machine.close();
+        machine.start(settings);
+        machine.awaitOpen();
+    }
+
+    private Answer post(String route, String json) throws Exception {
+        return await(() -> machine.send("POST", "/api/v1/" + route, json), Answer::succeeded);
+    }
+
+    private Answer erase() throws Exception {
+        return post("erase/revisions", "{'table':'people','key':'17','revisions':'all','reason':'asked'}");
+    }
+
+    private void copyAndErase() throws Exception {
+        post("tables", "{'name':'people','erasable':true}");
+        post("put", "{'table':'people','key':'17','value':'private'}");
+        post("backup", "{'name':'nightly'}");
+        await(this::erase, answer -> answer.field("backup_pending").equals("false"));
+    }
+
+    private void loseTheDisk() throws IOException {
+        machine.close();
+        Directories.delete(machine.directory);
+    }
+
+    private void restoreTheCopy() throws IOException {
+        loseTheDisk();
+        Path copy = root.resolve("copies/nightly");
+        if (Restore.hasShards(copy, Options.defaults())) {
+            Restore.restoreShards(copy, machine.directory, Options.defaults(), List.of(), (done, total) -> {});
+        } else {
+            Restore.restore(copy, machine.directory, Options.defaults(), null, (done, total) -> {});
+        }
+    }
+
+    private void restoreTheBucket(@Nullable Long height) throws IOException {
+        loseTheDisk();
+        ContinuousBackup.restore(
+                Buckets.open(bucket.toString(), Map.of()),
+                keys,
+                machine.directory,
+                Options.defaults(),
+                new RestoreRequest(List.of(), height, null, RestoreRequest.Mode.STRICT),
+                (done, total) -> {},
+                note -> {});
+    }
+
+    private void assertRefused(String difference) {
+        String message = assertThrows(BackupRefusedException.class, this::start).getMessage();
+        for (String part : List.of(difference, "restore " + bucket, "set a new backup.url")) {
+            assertTrue(message.contains(part), message);
+        }
+    }
+
+    private void refusesAndBothWaysOnWork() throws Exception {
+        start();
+        copyAndErase();
+        restoreTheCopy();
+        assertRefused("has only");
+        assertRefused("has only");
+
+        settings.put("backup.url", root.resolve("new").toString());
+        start();
+        await(() -> machine.get(READ), Answer::succeeded);
+        await(this::erase, answer -> answer.field("backup_pending").equals("false"));
+
+        restoreTheBucket(null);
+        settings.put("backup.url", bucket.toString());
+        start();
+        await(() -> machine.get(READ), answer -> answer.status() == 410);
+    }
+
+    @Test
+    void aSingleServerRefuses() throws Exception {
+        refusesAndBothWaysOnWork();
+    }
+
+    @Test
+    @Tag("full")
+    void aServerWithShardsRefuses() throws Exception {
+        settings.put("cluster.shards", "3");
+        refusesAndBothWaysOnWork();
+    }
+
+    @Test
+    void writesBeforeTheStartDoNotHideIt() throws Exception {
+        start();
+        copyAndErase();
+        restoreTheCopy();
+        try (BlockDb db = BlockDb.open(machine.directory, Options.defaults())) {
+            for (byte key = 1; key < 5; key++) {
+                db.put(new byte[] {key}, new byte[1]);
+            }
+        }
+        assertRefused("has another block");
+    }
+
+    @Test
+    @Tag("posix")
+    void aBucketThatAnswersLaterIsComparedThen() throws Exception {
+        start();
+        copyAndErase();
+        Path away = root.resolve("away");
+        restoreTheCopy();
+        Files.move(bucket, away);
+        Files.writeString(bucket, "a file is in the way");
+        start();
+        assertEquals(200, machine.get(READ).status());
+        await(() -> machine.get("/health"), health -> health.body().contains("fails, and is tried again"));
+
+        // A link takes the file's place in one step, so the server never finds the place empty.
+        Files.move(Files.createSymbolicLink(root.resolve("link"), away), bucket, StandardCopyOption.ATOMIC_MOVE);
+        await(() -> machine.get("/health"), health -> health.field("cause").contains("is ahead"));
+        assertRefused("has only");
+    }
+
+    @Test
+    void thePastAndADetachedCopyAreServed() throws Exception {
+        start();
+        copyAndErase();
+        restoreTheBucket(1L);
+        start();
+        machine.close();
+        Files.delete(machine.directory.resolve("PAST"));
+        assertRefused("is ahead");
+        MemberFiles.detach(machine.directory);
+        start();
+    }
+
+    @Test
+    @Tag("full")
+    void aMemberRefusesOnlyIfNoSurvivorHasTheBlocks() throws Exception {
+        try (Machines cluster = new Machines(root, 1, false)) {
+            cluster.settings.putAll(settings);
+            cluster.form();
+            machine = cluster.members.get(0);
+            copyAndErase();
+            restoreTheCopy();
+            cluster.start(machine);
+            machine.awaitOpen();
+            assertEquals(410, machine.get(READ + "&consistency=eventual").status());
+
+            restoreTheCopy();
+            for (Machine other : cluster.othersThan(machine)) {
+                other.close();
+                Directories.delete(other.directory);
+            }
+            for (Machine member : cluster.members) {
+                cluster.start(member);
+            }
+            assertThrows(BackupRefusedException.class, machine::awaitOpen);
+
+            restoreTheBucket(null);
+            cluster.start(machine);
+            await(() -> cluster.otherThan(machine).get(READ), answer -> answer.status() == 410);
+        }
+    }
+}

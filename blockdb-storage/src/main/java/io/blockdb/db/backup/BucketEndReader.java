@@ -1,0 +1,32 @@
+package io.blockdb.db.backup;
+
+import io.blockdb.db.backup.BucketFormat.Point;
+import io.blockdb.db.copies.BackupEnd;
+import io.blockdb.proof.Checkpoint;
+import java.io.IOException;
+import java.util.List;
+
+/** Finds where a restore of a continuous backup would end. It writes nothing, and waits for no other writer. */
+public final class BucketEndReader {
+    private BucketEndReader() {}
+
+    public static BackupEnd read(BucketObjects objects) throws IOException {
+        new BucketMark(objects).requireKey();
+        Point loose = objects.intactPointBelow(Long.MAX_VALUE);
+        // Listing the packs of a large backup takes long, and only a damaged one needs it.
+        Point newest = loose != null ? loose : new PackCatalog(objects).newestPoint(any -> true);
+        return new BackupEnd(
+                objects.url(),
+                newest == null
+                        ? List.of()
+                        : newest.shards().stream().map(BucketEndReader::endOf).toList());
+    }
+
+    private static BackupEnd.Shard endOf(BucketFormat.Shard shard) {
+        Checkpoint checkpoint = shard.checkpoint();
+        return new BackupEnd.Shard(
+                checkpoint == null ? null : checkpoint.origin().ledgerId(),
+                shard.end().blocks(),
+                shard.end().lastHash());
+    }
+}

@@ -1,0 +1,53 @@
+package io.blockdb.db.copies;
+
+import io.blockdb.base.Hash;
+import io.blockdb.base.LedgerId;
+import io.blockdb.db.BackupRefusedException;
+import io.blockdb.ledger.LedgerBlock;
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Where the ledgers end at the newest restore point of a continuous backup.
+ *
+ * @param shards empty if there is no restore point
+ */
+public record BackupEnd(String url, List<Shard> shards) {
+    /** @param ledger null if the backup has no checkpoint that names it */
+    public record Shard(@Nullable LedgerId ledger, long blocks, Hash lastHash) {}
+
+    /** Reads a ledger, as {@code BackupSource.frames} does. */
+    @FunctionalInterface
+    public interface Frames {
+        List<byte[]> read(long from, long end) throws IOException;
+    }
+
+    /**
+     * Returns unless the backup has a block of this ledger that the ledger lacks. The backup of another ledger says nothing
+     * about this one.
+     *
+     * @param blocks how many the ledger has, counted after the backup was read
+     * @throws BackupRefusedException with the two ways on
+     */
+    public void requireNotAhead(int shard, long blocks, Frames frames) throws IOException {
+        if (shard >= shards.size() || blocks == 0) {
+            return;
+        }
+        Shard end = shards.get(shard);
+        String name = shards.size() == 1 ? "this ledger" : "shard " + shard;
+        long shorter = Math.min(blocks, end.blocks());
+        LedgerBlock own =
+                LedgerBlock.received(name, frames.read(shorter - 1, shorter).get(0));
+        boolean sameLedger = end.ledger() == null || own.header().ledgerId().equals(end.ledger());
+        if (sameLedger && !own.hash().equals(end.lastHash())) {
+            throw new BackupRefusedException("the continuous backup " + url + " is ahead: it has " + end.blocks()
+                    + " blocks, and " + name
+                    + (blocks < end.blocks() ? " has only " + blocks : " has another block " + (shorter - 1))
+                    + ". So erased values and revoked rights may be back, and holds may be gone."
+                    + " To get these blocks, move the data directory away, and run 'blockdb-cli -d DIR restore " + url
+                    + "'; that leaves out what was written here since. To give them up, set a new backup.url, and"
+                    + " repeat their erasures, holds and revoked rights");
+        }
+    }
+}

@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.db.ShardLedger;
+import io.blockdb.db.format.Break;
+import io.blockdb.db.state.Breaks;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.raft.calls.Voter;
@@ -142,6 +144,13 @@ final class MemberRequestHandler implements MemberService.Handler {
     @Override
     public List<String> keys() throws IOException {
         return keys.held();
+    }
+
+    @Override
+    public List<Break> breaks(List<Break> waiting) throws IOException {
+        Breaks own = member.openDatabase().shard().breaks();
+        own.add(waiting);
+        return own.waiting();
     }
 
     @Override

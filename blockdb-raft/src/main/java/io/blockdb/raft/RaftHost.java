@@ -3,6 +3,7 @@ package io.blockdb.raft;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Engine;
+import io.blockdb.db.LedgerFork;
 import io.blockdb.raft.calls.EventLoops;
 import io.blockdb.raft.calls.MemberChannels;
 import io.blockdb.raft.calls.RaftPort;
@@ -67,6 +68,7 @@ final class RaftHost implements ReplicaHost, RaftCallFilter.Host {
     final PeerVersions releases;
     final SyncProbe probe;
     final GenerationMonitor generations = new GenerationMonitor(this);
+    final MemberBreaks breaks = new MemberBreaks(this);
     final RaftDirectory files;
     final ForkRecords forks;
     final MemberCalls calls;
@@ -147,7 +149,7 @@ final class RaftHost implements ReplicaHost, RaftCallFilter.Host {
 
     @Override
     public void onConnectionLost() {
-        members.values().forEach(RaftMember::onConnectionLost);
+        members.values().forEach(member -> member.failover.onConnectionLost());
     }
 
     @Override
@@ -214,7 +216,9 @@ final class RaftHost implements ReplicaHost, RaftCallFilter.Host {
     @Override
     public void recordFork(int shard, MemberInfo other) throws IOException {
         Engine own = Objects.requireNonNull(members.get(shard)).openDatabase().engine();
-        forks.record(shard, BlockTransfer.findFork(other, new MemberChannels(channels, shard), own));
+        LedgerFork fork = BlockTransfer.findFork(other, new MemberChannels(channels, shard), own);
+        breaks.prepareChoice(own, fork);
+        forks.record(shard, fork);
     }
 
     /** All replicas. */

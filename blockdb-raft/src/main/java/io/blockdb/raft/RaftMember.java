@@ -80,6 +80,7 @@ public final class RaftMember implements AutoCloseable {
     final MemberChannels channels;
     final DivergenceDetector divergenceDetector;
     final MemberKeys keys;
+    final FastFailover failover;
     final ClockSkewMonitor clocks;
     final JoiningReplica joining;
     final LifecycleRunner lifecycle;
@@ -90,7 +91,7 @@ public final class RaftMember implements AutoCloseable {
     private final ReplicationGroup group;
     private final QuorumSigner signer;
     private final Membership membership;
-    private final FastFailover failover;
+
     private final RulesVersionGate gate;
     private final Proposer proposer;
     private final LinearizableReads reads;
@@ -191,10 +192,6 @@ public final class RaftMember implements AutoCloseable {
         return MemberService.define(answers, threads.workers);
     }
 
-    void onConnectionLost() {
-        failover.onConnectionLost();
-    }
-
     RaftHost host() {
         return host;
     }
@@ -255,7 +252,7 @@ public final class RaftMember implements AutoCloseable {
     private BlockDb open() throws IOException {
         BlockDb opened = BlockDb.openMember(config.directory(), options, proposer);
         opened.engine().throttle().setPeers(new PeerPressure(group, channels, threads.workers)::highest);
-        return opened;
+        return host.breaks.watching(group.shard(), opened);
     }
 
     LedgerStateMachine newStateMachine() {
@@ -298,6 +295,7 @@ public final class RaftMember implements AutoCloseable {
         threads.everyInWorker(UPKEEP_MILLIS, this::stepDownIfUnhealthy);
         threads.everyInWorker(UPKEEP_MILLIS, forwarder::tick);
         threads.everyInWorker(UPKEEP_MILLIS, gate::tick);
+        threads.everyInWorker(UPKEEP_MILLIS, () -> host.breaks.share(this));
         threads.everyInWorker(UPKEEP_MILLIS, divergenceDetector::checkLeader);
         if (group.shard() == 0) {
             threads.everyInWorker(UPKEEP_MILLIS, host.generations.duty::attempt);
@@ -386,6 +384,11 @@ public final class RaftMember implements AutoCloseable {
     /** Sets what tells the others why they cannot rely on this server. It gives an empty text while they can. */
     public void reportFault(Supplier<String> fault) {
         host.reportFault(fault);
+    }
+
+    /** Sets what tells whether all members authenticate their clients. It gives null while that is not known. */
+    public void reportAuthentication(Supplier<@Nullable Boolean> isOn) {
+        host.breaks.authenticates = isOn;
     }
 
     /**

@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.base.Internal;
 import io.blockdb.base.LedgerId;
+import io.blockdb.db.format.Break;
+import io.blockdb.db.format.BreaksFile;
 import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.format.MemberList;
 import io.blockdb.io.AtomicOutputFile;
@@ -72,8 +74,18 @@ public final class MemberFiles {
 
     /** Asks for a recovery. */
     public static void request(Path root, Recovery recovery) throws IOException {
+        if (recovery == Recovery.CHOSEN) {
+            recordChoice(root);
+        }
         String word = recovery.name().toLowerCase(Locale.ROOT);
         AtomicOutputFile.writeDurably(root.resolve("raft/RECOVER"), (word + "\n").getBytes(UTF_8));
+    }
+
+    /** A server that meets another history prepares a break in {@code raft/}. Either choice loses writes, and makes it count. */
+    private static void recordChoice(Path root) throws IOException {
+        for (Break prepared : BreaksFile.read(DISK, root.resolve("raft"))) {
+            BreaksFile.add(DISK, root, prepared);
+        }
     }
 
     /** Whether a directory names the members of a cluster, as that of a member and its restored backup do. */
@@ -122,6 +134,7 @@ public final class MemberFiles {
                     Stream.concat(HISTORY.stream(), Stream.of("raft", "quarantine"))
                             .toList(),
                     "Keep this directory as it is, and start a server with an empty one and --join");
+            recordChoice(root);
             Path part = root.resolve(UNFINISHED);
             DISK.createDirectories(part);
             DISK.syncDirectory(root.resolve("quarantine"));

@@ -2,6 +2,7 @@ package io.blockdb.db;
 
 import io.blockdb.base.Hash;
 import io.blockdb.base.Internal;
+import io.blockdb.db.format.Break;
 import io.blockdb.db.signing.KeyCensus;
 import java.io.IOException;
 import java.util.List;
@@ -77,7 +78,7 @@ public interface Replication {
     }
 
     /** Passes the waiting breaks on to the members that answer. */
-    default void shareBreaks() {}
+    default void shareBreaks(List<Break> waiting) {}
 
     /** Whether this database does the background work that writes for all members. */
     default boolean leads() {

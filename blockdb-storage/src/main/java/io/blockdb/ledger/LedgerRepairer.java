@@ -49,6 +49,9 @@ public final class LedgerRepairer {
      */
     private @Nullable LedgerRepairer earlier;
 
+    /** The number of blocks up to the newest one that the ledger itself has. */
+    private long ownBlocks;
+
     /** Whether the copy has the values that a block of the ledger lacks. */
     private boolean canRefill;
 
@@ -86,8 +89,14 @@ public final class LedgerRepairer {
      * @param lost the blocks that stay lost, in order
      * @param valuesLost sequence numbers of values that neither the ledger nor the copy has, and that no readable entry
      *     erased
+     * @param copiedEnd the end of the ledger if its last block is from the copy, so that later ones may have been lost
+     *     without a trace; otherwise null
      */
-    public record Result(List<SegmentRepairPlan> plans, List<LostRange> lost, SequenceSet valuesLost) {}
+    public record Result(
+            List<SegmentRepairPlan> plans,
+            List<LostRange> lost,
+            SequenceSet valuesLost,
+            @Nullable LedgerPoint copiedEnd) {}
 
     /**
      * @param directory the damaged ledger's directory
@@ -137,6 +146,7 @@ public final class LedgerRepairer {
         if (!unproven.isEmpty()) {
             LedgerPoint end = point;
             LedgerPoint from = dropUnproven(end);
+            point = from;
             if (from.blocks() < knownBlocks()) {
                 lost.add(new LostRange(
                         Segment.displayName(from.place().segment()), from.blocks(), -1, from.entries(), -1));
@@ -151,7 +161,8 @@ public final class LedgerRepairer {
         }
         plans.removeIf(plan -> !plan.changes());
         plans.forEach(plan -> plan.blank(values::isErased));
-        return new Result(List.copyOf(plans), List.copyOf(lost), unexplained);
+        return new Result(
+                List.copyOf(plans), List.copyOf(lost), unexplained, point.blocks() > ownBlocks ? point : null);
     }
 
     private long lastSegment() throws IOException {
@@ -252,6 +263,7 @@ public final class LedgerRepairer {
             block = own.blockAfterOrWithout(point);
             if (block != null && taken != null && taken.hash().equals(block.hash())) {
                 refill(plan, point, block, taken);
+                ownBlocks = point.blocks() + 1;
                 return block;
             }
             if (block != null && !copyFirst) {
@@ -263,6 +275,7 @@ public final class LedgerRepairer {
         if (block != null && (taken == null || taken.hash().equals(block.hash()))) {
             confirmPatches();
             values.block(block);
+            ownBlocks = point.blocks() + 1;
             return block;
         }
         if (taken != null) {

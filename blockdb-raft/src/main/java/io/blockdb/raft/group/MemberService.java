@@ -5,6 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.blockdb.base.ByteWriter;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.Hash;
+import io.blockdb.db.format.Break;
+import io.blockdb.db.format.BreaksFile;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.raft.calls.MemberChannels;
@@ -74,6 +76,7 @@ public final class MemberService {
     private static final MethodDescriptor<byte[], byte[]> CONFIRM = Rpc.method(Rpc.MEMBER, "Confirm", MethodType.UNARY);
     private static final MethodDescriptor<byte[], byte[]> LOG_END = Rpc.method(Rpc.MEMBER, "LogEnd", MethodType.UNARY);
     private static final MethodDescriptor<byte[], byte[]> KEYS = Rpc.method(Rpc.MEMBER, "Keys", MethodType.UNARY);
+    private static final MethodDescriptor<byte[], byte[]> BREAKS = Rpc.method(Rpc.MEMBER, "Breaks", MethodType.UNARY);
     private static final MethodDescriptor<byte[], byte[]> MEET = Rpc.method(Rpc.MEMBER, "Meet", MethodType.UNARY);
     private static final MethodDescriptor<byte[], byte[]> APPLIED = Rpc.method(Rpc.MEMBER, "Applied", MethodType.UNARY);
     private static final MethodDescriptor<byte[], byte[]> PRESSURE =
@@ -104,6 +107,9 @@ public final class MemberService {
 
         /** As {@code MemberKeys.held}. */
         List<String> keys() throws IOException;
+
+        /** Stores the breaks that wait on another member, and returns those that wait here. */
+        List<Break> breaks(List<Break> waiting) throws IOException;
 
         /**
          * Submits a proposal to Raft, if this member leads.
@@ -239,6 +245,9 @@ public final class MemberService {
                                         .encode()))
                 .addMethod(APPLIED, unary(workers, request -> handler.applied().encode()))
                 .addMethod(PRESSURE, unary(workers, request -> number(Double.doubleToLongBits(handler.pressure()))))
+                .addMethod(
+                        BREAKS,
+                        unary(workers, request -> BreaksFile.encode(handler.breaks(BreaksFile.decode(request)))))
                 .addMethod(COSIGN, unary(workers, handler::cosign))
                 .addMethod(SIGN, unary(workers, request -> handler.sign(RootReport.decode(request))))
                 .addMethod(ERASED, unary(workers, handler::erased))
@@ -360,6 +369,27 @@ public final class MemberService {
 
     public static List<String> keys(Channel member, long timeoutMillis) throws IOException {
         return List.of(new String(call(member, KEYS, NOTHING, timeoutMillis), UTF_8).split(" ", -1));
+    }
+
+    /** The breaks that wait on a member; null if it runs an older release. */
+    public static @Nullable List<Break> breaks(Channel member, long timeoutMillis) throws IOException {
+        try {
+            return BreaksFile.decode(call(member, BREAKS, NOTHING, timeoutMillis));
+        } catch (IOException e) {
+            if (Status.fromThrowable(e).getCode() != Status.Code.UNIMPLEMENTED) {
+                throw e;
+            }
+            return null;
+        }
+    }
+
+    /** Hands waiting breaks to some members. Returns once each has stored them, has refused, or has taken too long. */
+    public static void share(MemberChannels channels, List<RaftPeer> members, List<Break> waiting) {
+        members.stream()
+                .map(member -> start(channels.to(member), BREAKS, BreaksFile.encode(waiting), MemberCalls.ANSWER_MILLIS)
+                        .exceptionally(failure -> NOTHING))
+                .toList()
+                .forEach(CompletableFuture::join);
     }
 
     public static void change(Channel leader, MembershipChange change, long timeoutMillis) throws IOException {

@@ -316,6 +316,11 @@ public final class RaftDirectory {
         }
     }
 
+    /** Whether an operator has asked for a recovery that has not ended yet. */
+    public boolean isRecovering() throws IOException {
+        return has(0, Marker.RECOVERING);
+    }
+
     /** Whether this server only ever joins a cluster. */
     boolean onlyJoins() throws IOException {
         return config.join() || recovery(Marker.RECOVERING) == Recovery.REJOIN;

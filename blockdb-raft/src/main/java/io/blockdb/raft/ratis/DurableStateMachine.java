@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A state machine that makes the syncs which Ratis leaves out. Each start of a group has a new one. */
 public class DurableStateMachine extends BaseStateMachine {
-    private static final String MEMBERS = "current/raft-meta.conf";
+    static final String MEMBERS = "current/raft-meta.conf";
 
     final AppendQueue appends = new AppendQueue();
     final VoteFile vote = new VoteFile();

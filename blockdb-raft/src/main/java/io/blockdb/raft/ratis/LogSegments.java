@@ -54,6 +54,16 @@ public final class LogSegments {
         return entries;
     }
 
+    /** The entry with the members that a log keeps beside its files. It names nobody if that is missing or damaged. */
+    public static LogEntryProto storedMembers(Path log) {
+        try {
+            return LogEntryProto.parseFrom(Files.readAllBytes(log.resolve(DurableStateMachine.MEMBERS)));
+        } catch (IOException e) {
+            LOG.debug("{} names no members", log, e);
+            return LogEntryProto.getDefaultInstance();
+        }
+    }
+
     /**
      * Prepares a log before Ratis opens it.
      *

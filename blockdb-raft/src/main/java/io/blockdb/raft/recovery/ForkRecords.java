@@ -1,8 +1,12 @@
 package io.blockdb.raft.recovery;
 
 import io.blockdb.db.LedgerFork;
+import io.blockdb.db.format.Break;
+import io.blockdb.db.format.BreaksFile;
+import io.blockdb.io.DiskFileSystem;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -36,6 +40,11 @@ public final class ForkRecords {
         }
     }
 
+    /** Keeps the break that {@code cluster choose} records if it ends the fork. */
+    public synchronized void prepare(Break choice) throws IOException {
+        BreaksFile.add(new DiskFileSystem(), dataDirectory.resolve("raft"), choice);
+    }
+
     public boolean has(int shard) {
         return forks.containsKey(shard);
     }
@@ -44,6 +53,9 @@ public final class ForkRecords {
     public synchronized void clear(int shard) throws IOException {
         if (forks.remove(shard) != null) {
             LedgerFork.delete(dataDirectory, shard);
+            if (forks.isEmpty()) {
+                BreaksFile.write(new DiskFileSystem(), dataDirectory.resolve("raft"), List.of());
+            }
         }
     }
 

@@ -6,6 +6,7 @@ import io.blockdb.base.Position;
 import io.blockdb.db.Batch;
 import io.blockdb.db.Engine;
 import io.blockdb.db.Proposal;
+import io.blockdb.raft.calls.Voter;
 import io.blockdb.raft.log.AppliedPoint;
 import io.blockdb.raft.log.Generation;
 import io.blockdb.raft.log.GroupIds;
@@ -18,9 +19,13 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,6 +49,7 @@ public final class FormerLog {
     private final TermIndex applied;
 
     private final TermIndex last;
+    private final RaftConfigurationProto members;
     private volatile boolean replayed;
 
     /**
@@ -77,12 +83,17 @@ public final class FormerLog {
                 recorded == null ? TermIndex.INITIAL_VALUE : TermIndex.valueOf(recorded.term(), recorded.index()));
         LogSegments.cutTornEntry(log, directory);
         TermIndex end = applied;
+        LogEntryProto named = LogSegments.storedMembers(log);
         for (Path file : files) {
             for (LogEntryProto entry : LogSegments.read(file)) {
                 end = later(end, TermIndex.valueOf(entry));
+                if (entry.hasConfigurationEntry() && entry.getIndex() >= named.getIndex()) {
+                    named = entry;
+                }
             }
         }
         this.last = end;
+        this.members = named.getConfigurationEntry();
         this.replayed = last.equals(applied);
     }
 
@@ -92,6 +103,19 @@ public final class FormerLog {
 
     public End end() {
         return new End(group.getUuid().toString(), last.getTerm(), last.getIndex(), replayed);
+    }
+
+    /** Whether the members with some names were a majority of the former group, so that one has each committed entry. */
+    public boolean isMajority(Set<String> names) {
+        return Stream.of(
+                        members.getPeersList(),
+                        members.getOldPeersCount() == 0 ? members.getPeersList() : members.getOldPeersList())
+                .allMatch(voters -> 2
+                                * voters.stream()
+                                        .map(voter -> Voter.nameOf(RaftPeerId.valueOf(voter.getId())))
+                                        .filter(names::contains)
+                                        .count()
+                        > voters.size());
     }
 
     /** Applies the entries that the ledger lacks. */

@@ -39,6 +39,9 @@ public final class PeerVersions {
     /** The level of the rules that each server has said it knows, since this process started. */
     private final Map<String, Integer> levels = new ConcurrentHashMap<>();
 
+    /** The same by address, for the servers that have answered while they were no members. */
+    private final Map<String, Integer> levelsOfNewcomers = new ConcurrentHashMap<>();
+
     public PeerVersions(Path directory) throws IOException {
         this.file = directory.resolve("UPGRADED");
         if (Files.exists(file)) {
@@ -73,11 +76,26 @@ public final class PeerVersions {
         return levels.getOrDefault(server.getId().toString(), 0);
     }
 
+    /** The addresses at which a server without a level may be about to join. */
+    List<String> newcomersBelow(int level) {
+        return levelsOfNewcomers.entrySet().stream()
+                .filter(each -> each.getValue() < level)
+                .map(Map.Entry::getKey)
+                .toList();
+    }
+
+    void forgetNewcomer(String address) {
+        levelsOfNewcomers.remove(address);
+    }
+
     /** Takes note of a server's answer. What a server says of itself counts more than what others say of it. */
     public synchronized void recordPeer(MemberInfo server) {
         String id = server.details().peerId();
         List<String> named = server.upgraded();
         levels.put(id, server.level());
+        if (!server.lists(id)) {
+            levelsOfNewcomers.put(server.raftAddress(), server.level());
+        }
         boolean now = named.contains(id);
         boolean changed = !Objects.equals(upgraded.put(id, now), now);
         if (changed && !now) {

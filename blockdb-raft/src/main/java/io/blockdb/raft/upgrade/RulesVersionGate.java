@@ -104,11 +104,25 @@ public final class RulesVersionGate {
         }
     }
 
-    /** Whether all members have last said that they know a level of the rules. Does not ask. */
+    /** Whether all members have last said that they know a level of the rules, and no older server waits to join. */
     public boolean allKnow(int level) {
         return !group.peers().isEmpty()
                 && others().allMatch(peer -> peerVersions.levelOf(peer) >= level)
-                && (group.shard() == 0 || cluster.get().allKnow(level));
+                && (group.shard() == 0
+                        ? !awaitsOlderServer(level)
+                        : cluster.get().allKnow(level));
+    }
+
+    /** A new cluster serves once a majority has joined. A higher level would lock the other founders out. */
+    private boolean awaitsOlderServer(int level) {
+        for (String address : peerVersions.newcomersBelow(level)) {
+            MemberInfo server = peerDirectory.infoAt(address);
+            if (server != null && server.level() < level) {
+                return true;
+            }
+            peerVersions.forgetNewcomer(address);
+        }
+        return false;
     }
 
     /** Whether all members know the current rules. Waits up to a second for a member that was never asked. */

@@ -8,6 +8,7 @@ import io.blockdb.db.Outcome;
 import io.blockdb.db.OutcomeUnknownException;
 import io.blockdb.db.ReadOnlyException;
 import io.blockdb.db.Replication;
+import io.blockdb.db.format.Break;
 import io.blockdb.db.signing.KeyCensus;
 import io.blockdb.raft.calls.MemberChannels;
 import io.blockdb.raft.calls.Voter;
@@ -393,6 +394,11 @@ public final class Proposer implements Replication {
     @Override
     public boolean allKnow(int level) {
         return gate.allKnow(level);
+    }
+
+    @Override
+    public void shareBreaks(List<Break> waiting) {
+        MemberService.share(channels, group.others(), waiting);
     }
 
     @Override

@@ -10,6 +10,7 @@ import io.blockdb.db.NoDatabaseException;
 import io.blockdb.db.NotADatabaseException;
 import io.blockdb.db.OpeningCancelledException;
 import io.blockdb.db.Options;
+import io.blockdb.db.state.Breaks;
 import io.blockdb.io.LockLostException;
 import io.blockdb.server.config.FileErrorText;
 import java.io.IOException;
@@ -54,6 +55,7 @@ final class DatabaseSupervisor {
 
     private final Path directory;
     private final Options options;
+    private final boolean authenticates;
     private final DiskProbe probe;
     private final ScheduledThreadPoolExecutor thread;
     private final CompletableFuture<BlockDb> first = new CompletableFuture<>();
@@ -83,7 +85,9 @@ final class DatabaseSupervisor {
     /** The database is not opened again before this time. */
     private long notBeforeNanos = openedNanos;
 
-    DatabaseSupervisor(Path directory, Options options) {
+    /** @param authenticates whether the server does */
+    DatabaseSupervisor(Path directory, Options options, boolean authenticates) {
+        this.authenticates = authenticates;
         this.directory = directory;
         this.options = options.withOpeningCancelled(() -> stopped);
         this.probe = new DiskProbe(options.environment().fileSystem(), directory, options.diskReserve() + ROOM_TO_OPEN);
@@ -183,6 +187,8 @@ final class DatabaseSupervisor {
         try {
             // A database that has vanished under a running server must not become an empty one.
             BlockDb opened = BlockDb.open(directory, ledgerId.isEmpty() ? options : options.withCreateIfMissing(false));
+            Breaks breaks = opened.shard().breaks();
+            breaks.watch(() -> breaks.accessOf(authenticates));
             retry = false;
             publish(opened, "");
             return opened;

@@ -25,9 +25,10 @@ public final class EmbeddedNode extends LocalNode {
     private final String address;
     private final String ledgerName;
 
-    private EmbeddedNode(Path directory, Options options, String nodeId, String address, long watermark) {
+    private EmbeddedNode(
+            Path directory, Options options, String nodeId, String address, long watermark, boolean authenticates) {
         super(new DiskSpaceMonitor(options.environment().fileSystem(), directory, watermark));
-        this.supervisor = new DatabaseSupervisor(directory, options);
+        this.supervisor = new DatabaseSupervisor(directory, options, authenticates);
         this.nodeId = nodeId;
         this.address = address;
         this.ledgerName = options.ledgerName();
@@ -42,11 +43,18 @@ public final class EmbeddedNode extends LocalNode {
      * @param nodeId what this node is called
      * @param address host and port of its HTTP interface
      * @param watermark free space in bytes below which writes are refused; the engine's own reserve lies below it
+     * @param authenticates whether writers must log in. If not, a ledger with principals records a break
      */
-    public static EmbeddedNode start(Path directory, Options options, String nodeId, String address, long watermark) {
-        EmbeddedNode node = new EmbeddedNode(directory, options, nodeId, address, watermark);
+    public static EmbeddedNode start(
+            Path directory, Options options, String nodeId, String address, long watermark, boolean authenticates) {
+        EmbeddedNode node = new EmbeddedNode(directory, options, nodeId, address, watermark, authenticates);
         node.supervisor.start();
         return node;
+    }
+
+    /** The same for a node whose callers are authenticated. */
+    public static EmbeddedNode start(Path directory, Options options, String nodeId, String address, long watermark) {
+        return start(directory, options, nodeId, address, watermark, true);
     }
 
     /**

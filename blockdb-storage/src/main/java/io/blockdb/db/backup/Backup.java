@@ -12,6 +12,8 @@ import io.blockdb.db.NoDatabaseException;
 import io.blockdb.db.Options;
 import io.blockdb.db.format.AnchorFormat;
 import io.blockdb.db.format.BackupFormat;
+import io.blockdb.db.format.Break;
+import io.blockdb.db.format.BreaksFile;
 import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.format.FileCopies;
 import io.blockdb.db.format.KnownBackups;
@@ -193,6 +195,8 @@ public final class Backup {
         BackupFormat.@Nullable Content before = fileSystem.exists(target.root().resolve(BackupFormat.FILE_NAME))
                 ? BackupFormat.read(fileSystem, target.root(), BackupFormat.FILE_NAME)
                 : null;
+        // Before the end of the ledger is chosen, because a write moves the breaks into a block.
+        List<Break> waiting = BreaksFile.read(fileSystem, source.root());
         try (PinnedIndex index = PinnedIndex.of(fileSystem, source.root(), open, options.readOnly())) {
             Checkpoint noted = checkpoint(current, newest);
             IndexVersion version = index.version();
@@ -214,6 +218,7 @@ public final class Backup {
             files.addAll(copyIndex(target, index));
             TimeStampCopier.backUp(options.environment(), source.root(), target.root(), ledgerId, through.blocks());
             MemberList.copy(fileSystem, source.root(), target.root());
+            BreaksFile.write(fileSystem, target.root(), waiting);
             boolean keys = copyKeys(target) || (before != null && before.keys());
             if (!options.readOnly() && notSigned.isEmpty() && noted != null && noted.treeSize() < through.blocks()) {
                 noted = signAgain(signer, through, noted);

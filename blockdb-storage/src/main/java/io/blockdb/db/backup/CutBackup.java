@@ -6,6 +6,7 @@ import io.blockdb.db.BackupReport;
 import io.blockdb.db.BackupSource;
 import io.blockdb.db.Options;
 import io.blockdb.db.format.BackupFormat;
+import io.blockdb.db.format.BreaksFile;
 import io.blockdb.db.format.MemberList;
 import io.blockdb.io.FileSystem;
 import java.io.IOException;
@@ -73,10 +74,12 @@ public final class CutBackup {
         }
     }
 
-    /** Adds the time stamps and the list of members of a data directory to what {@link #run} has written. */
+    /** Adds the time stamps, the waiting breaks and the list of members of a data directory to what {@link #run} has written. */
     public void addMemberFiles(Path dataDirectory, BackupReport written) throws IOException {
         MemberList.copy(fileSystem, dataDirectory, target.resolve(ShardCopy.name(0)));
         for (int shard = 0; shard < sources.size(); shard++) {
+            Path replica = shard == 0 ? dataDirectory : dataDirectory.resolve("shards/" + shard);
+            BreaksFile.write(fileSystem, target.resolve(ShardCopy.name(shard)), BreaksFile.read(fileSystem, replica));
             BackupReport one = written.shards().get(shard);
             TimeStampCopier.backUp(
                     options.environment(),

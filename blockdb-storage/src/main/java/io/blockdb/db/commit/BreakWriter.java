@@ -50,6 +50,9 @@ final class BreakWriter {
             return;
         }
         try {
+            if (group.stream().anyMatch(BreakWriter::comesFromWriter)) {
+                breaks.checkAccess();
+            }
             List<Break> waiting = breaks.waiting();
             boolean raises = state.level() < BreaksTable.LEVEL;
             if (!waiting.isEmpty()
@@ -68,15 +71,28 @@ final class BreakWriter {
         }
     }
 
+    /** Servers write the erasures by age, their keys and their breaks without any client. */
+    private static boolean comesFromWriter(Batch batch) {
+        Operation last = last(batch);
+        return !(last instanceof Operation.Sweep
+                || last instanceof Operation.AddKey
+                || last instanceof Operation.RetireKey
+                || last instanceof Operation.RecordBreak
+                || mayComeFromReader(batch));
+    }
+
     /** A reader can cause a root, the end of a transaction without writes, and its own first login, each with its level. */
     private static boolean mayComeFromReader(Batch batch) {
-        return batch.operations().stream().anyMatch(Operation.AddIfUnchanged.class::isInstance)
+        return last(batch) instanceof Operation.SetIdentity
                 || batch.operations().stream()
                         .allMatch(each -> each instanceof Operation.AddRoot
                                 || each instanceof Operation.EndTransaction
                                 || each instanceof Operation.Step
-                                || each instanceof Operation.SetIdentity
                                 || each instanceof Operation.RaiseLevel);
+    }
+
+    private static Operation last(Batch batch) {
+        return batch.operations().get(batch.operations().size() - 1);
     }
 
     static Batch batchOf(Break entry) {

@@ -250,7 +250,7 @@ public final class WritePath {
         Replication members = Objects.requireNonNull(replication);
         Batch batch = BreakWriter.batchOf(added);
         breaks.add(List.of(added));
-        members.shareBreaks();
+        members.shareBreaks(breaks.waiting());
         // Without its cluster, a ledger does not know whether other members have survived with more blocks.
         boolean mayFork = members instanceof OfflineMemberReplication
                 || (members instanceof LocalReplication && breaks.isRestoredFromCluster());

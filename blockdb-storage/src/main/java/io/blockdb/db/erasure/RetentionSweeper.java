@@ -124,6 +124,7 @@ public final class RetentionSweeper {
     private final Map<TableName, TableSweep.Position> positions = new ConcurrentHashMap<>();
     private final Duty duty;
     private final int reportRoundsMax;
+    private final boolean readOnly;
     private volatile @Nullable Tasks listed;
 
     /** The monotonic time at which each task was done. Only for {@link #round}. */
@@ -146,6 +147,7 @@ public final class RetentionSweeper {
         this.clock = options.environment().clock();
         this.recorder = recorder;
         this.breaks = breaks;
+        this.readOnly = options.readOnly();
         this.leap = new ClockJumpDetector(clock, views, infos);
         this.reportRoundsMax = options.readOnly() ? ROUNDS_MAX : REPORT_ROUNDS_MAX;
         this.duty = state.duties()
@@ -224,7 +226,8 @@ public final class RetentionSweeper {
 
     private @Nullable String reportedPause() {
         try {
-            return replication == null ? null : pause();
+            // A reader, such as doctor, speaks for the server of the directory.
+            return replication == null && !readOnly ? null : pause();
         } catch (IOException | IllegalStateException e) {
             LOG.debug("it is not known whether erasing is paused", e);
             return null;

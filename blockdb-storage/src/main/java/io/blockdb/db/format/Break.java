@@ -14,7 +14,7 @@ import java.util.Map;
  *
  * @param blocks how many blocks came before the event and have survived it
  * @param since the time of the last of those blocks; 0 for a stolen key
- * @param at when the event happened or was reported
+ * @param at when the event happened or was reported; for two histories, the time of the last block of one
  * @param subject the id of a stolen key, or the key of the loss after which erasure was resumed; otherwise empty
  * @param root of the ledger tree where a stolen key ends; otherwise empty
  * @param author of the entry; empty for the database itself
@@ -27,7 +27,7 @@ public record Break(Kind kind, long blocks, long since, long at, String subject,
         RECOVERED,
         /** A repair has taken the end of the ledger from a copy. */
         REPAIRED,
-        /** Another history of the ledger was given up. */
+        /** Another history was given up. Shard 0 records that for all shards. */
         CHOSEN,
         /** An admin has let the background erasure go on after a loss. */
         RESUMED,
@@ -125,12 +125,13 @@ public record Break(Kind kind, long blocks, long since, long at, String subject,
     /** The event in words, without its author. */
     public String sentence() {
         String block = "block " + (blocks - 1);
-        String loss = " at " + time(at) + ". Changes after " + block + " of " + time(since) + " may be missing";
+        String missing = ". Changes after " + block + " of " + time(since) + " may be missing";
+        String loss = " at " + time(at) + missing;
         return switch (kind) {
             case RESTORED -> "Restored the ledger from a backup" + loss;
             case RECOVERED -> "Recovered the cluster without a majority of its members" + loss;
             case REPAIRED -> "Repaired the end of the ledger from a backup" + loss;
-            case CHOSEN -> "Gave up another history of the ledger" + loss;
+            case CHOSEN -> "Gave up another history of the ledger" + missing;
             case RESUMED -> "Resumed the erasure of old values, which had waited because of the break after " + block;
             case UNAUTHENTICATED -> "Began to take writes without authentication, although the ledger has principals";
             case AUTHENTICATED -> "Required authentication for writes again";

@@ -9,7 +9,10 @@ import io.blockdb.db.CopyProgress;
 import io.blockdb.db.Options;
 import io.blockdb.db.RepairReport;
 import io.blockdb.db.format.AnchorFormat;
+import io.blockdb.db.format.Break;
+import io.blockdb.db.format.BreaksFile;
 import io.blockdb.db.format.DataDirectory;
+import io.blockdb.db.format.MemberList;
 import io.blockdb.db.format.RunDirectories;
 import io.blockdb.db.index.FieldIndex;
 import io.blockdb.db.index.TableSpansFile;
@@ -238,6 +241,16 @@ public final class DatabaseRepair {
                 || (found.lost().isEmpty() && found.valuesLost().isEmpty())) {
             forgetErasures(data, version);
         }
+        LedgerPoint copiedEnd = found.copiedEnd();
+        if (copiedEnd != null && found.lost().isEmpty() && !hasOtherMembers()) {
+            BreaksFile.add(
+                    data.fencedFiles(),
+                    root,
+                    Break.after(
+                            Break.Kind.REPAIRED,
+                            copiedEnd,
+                            options.environment().clock().micros()));
+        }
         for (SegmentRepairPlan plan : found.plans()) {
             plan.install(data.fencedFiles());
             steps.add(new RepairReport.Step(plan.name(), String.join(", ", plan.changeTexts())));
@@ -257,6 +270,12 @@ public final class DatabaseRepair {
             notRepaired.add("The same holds for " + (found.valuesLost().size() - VALUES_NAMED) + " more values");
         }
         return !found.plans().isEmpty();
+    }
+
+    /** A member gets the blocks that it lacks from the others. */
+    private boolean hasOtherMembers() throws IOException {
+        MemberList members = DataDirectory.belongsToMember(fileSystem, root) ? MemberList.read(fileSystem, root) : null;
+        return members != null && members.addresses().size() > 1;
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.blockdb.db.state;
 
+import io.blockdb.base.LedgerPoint;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.Options;
 import io.blockdb.db.format.Break;
@@ -11,6 +12,7 @@ import io.blockdb.io.Environment;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
@@ -25,6 +27,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: any thread.
  */
 public final class Breaks {
+    /** Begins {@link #whyErasureWaits}. It names nothing of the database, so anybody may read it. */
+    public static final String ADVICE =
+            "it waits for an admin, because holds or longer periods may be lost. Repeat those, and run 'blockdb-cli erase --resume'";
+
     private final LedgerState state;
     private final ReadViewFactory views;
     private final BlockInfoCache blocks;
@@ -36,6 +42,21 @@ public final class Breaks {
     private volatile List<Break> stored;
 
     private volatile Written written = new Written(0, List.of());
+
+    /** Null unless a server has the ledger open. */
+    private volatile @Nullable Access access;
+
+    private volatile boolean hasPrincipals;
+
+    /** The ledger had no principals when it had this many entries. */
+    private volatile long entriesWithoutPrincipals;
+
+    /** How a server takes writes now. */
+    @FunctionalInterface
+    public interface Access {
+        /** As {@link Breaks#accessOf} of the ledger with the principals; null while that is not known. */
+        Break.@Nullable Kind now() throws IOException;
+    }
 
     /** The breaks among the first entries of the ledger. */
     private record Written(long entries, List<Break> all) {}
@@ -60,7 +81,7 @@ public final class Breaks {
     /** The written breaks in the order of their keys, and then those that wait. */
     public List<Break> all() throws IOException {
         List<Break> ofFile = stored(); // First, because a break moves from there into the ledger.
-        return union(written(), ofFile);
+        return ofFile.isEmpty() ? Collections.unmodifiableList(written()) : union(written(), ofFile);
     }
 
     /** The breaks that are no entries yet, oldest first. */
@@ -71,7 +92,45 @@ public final class Breaks {
 
     /** Whether a writer has nothing to do about breaks. It reads no file. */
     public boolean isSettled() {
-        return stored.isEmpty();
+        return stored.isEmpty() && access == null;
+    }
+
+    /** From now on, records when writes begin and cease to come without authentication. */
+    public void watch(Access server) {
+        access = server;
+    }
+
+    /** The kind of break that describes a server with this setting. Null if there is nobody whom it could authenticate. */
+    public Break.@Nullable Kind accessOf(boolean authenticates) throws IOException {
+        if (authenticates) {
+            return Break.Kind.AUTHENTICATED;
+        }
+        long entries = state.entries();
+        if (!hasPrincipals
+                && state.scanner().next(SystemTables.PRINCIPALS, entriesWithoutPrincipals) < entries
+                && state.index().hasEntries(SystemTables.PRINCIPALS)) {
+            hasPrincipals = true;
+        }
+        entriesWithoutPrincipals = entries;
+        return hasPrincipals ? Break.Kind.UNAUTHENTICATED : null;
+    }
+
+    /** A client is about to write. Adds a break if the server's authentication is not what was last recorded. */
+    public void checkAccess() throws IOException {
+        Access server = access;
+        Break.Kind now = server == null ? null : server.now();
+        LedgerPoint head = state.head();
+        if (now != null && head != null && now != recordedAccess()) {
+            add(List.of(Break.after(now, head, environment.clock().micros())));
+        }
+    }
+
+    private Break.Kind recordedAccess() throws IOException {
+        return all().stream()
+                .filter(each -> each.kind() == Break.Kind.UNAUTHENTICATED || each.kind() == Break.Kind.AUTHENTICATED)
+                .max(Comparator.comparingLong(Break::blocks).thenComparingLong(Break::at))
+                .map(Break::kind)
+                .orElse(Break.Kind.AUTHENTICATED);
     }
 
     /** The losses after which no admin has resumed the background erasure. */
@@ -90,8 +149,7 @@ public final class Breaks {
     public @Nullable String whyErasureWaits() throws IOException {
         return unresumed().stream()
                 .min(Comparator.comparingLong(Break::blocks))
-                .map(loss -> "it waits for an admin, because a hold or a longer period may be lost. " + loss.sentence()
-                        + ". Repeat those that are missing, and run 'blockdb-cli erase --resume'")
+                .map(loss -> ADVICE + ". " + loss.sentence())
                 .orElse(null);
     }
 

@@ -1,6 +1,7 @@
 package io.blockdb.cli.follow;
 
 import io.blockdb.base.TableName;
+import io.blockdb.postgres.columns.FollowOption;
 import io.blockdb.postgres.columns.HashSecret;
 import io.blockdb.postgres.columns.Selection;
 import io.blockdb.postgres.source.SourceCatalog;
@@ -8,6 +9,7 @@ import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -70,6 +72,9 @@ final class SelectionOptions {
             description = "The secret of --hash-key. Each later start, check and removal needs it too.")
     private @Nullable Path secretFile;
 
+    @Option(names = "--proved", description = "Make all followed tables proved tables, also future ones.")
+    private boolean proved;
+
     Selection parse() throws IOException {
         Map<TableName, Boolean> named = new TreeMap<>();
         tables.forEach(table -> named.put(SourceCatalog.parseName(table), false));
@@ -78,12 +83,17 @@ final class SelectionOptions {
                 throw new UsageException(outbox + " is named by both --table and --events: choose one");
             }
         }
+        Set<FollowOption> options = EnumSet.noneOf(FollowOption.class);
+        if (proved) {
+            options.add(FollowOption.PROVED);
+        }
         return new Selection(
                 named,
                 new TreeSet<>(schemas.stream().map(SelectionOptions::unquoted).toList()),
                 columns("--exclude", excluded),
                 columns("--columns", listed),
                 new TreeSet<>(hashed.stream().map(SourceCatalog::parseName).toList()),
+                options,
                 secretFile == null ? HashSecret.NONE : HashSecret.read(secretFile));
     }
 

@@ -24,11 +24,12 @@ public record Selection(
         Map<TableName, Set<String>> excluded,
         Map<TableName, Set<String>> listed,
         Set<TableName> hashed,
+        Set<FollowOption> options,
         HashSecret secret) {
 
     /** Asks for nothing new. */
     public static Selection of(HashSecret secret) {
-        return new Selection(Map.of(), Set.of(), Map.of(), Map.of(), Set.of(), secret);
+        return new Selection(Map.of(), Set.of(), Map.of(), Map.of(), Set.of(), Set.of(), secret);
     }
 
     /** The tables for which the command chooses columns. */

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /** Creates a follower's tables in BlockDB, and refuses those that it cannot use. */
 public record LedgerTables(LedgerServer server, FollowerName name) {
@@ -34,8 +35,29 @@ public record LedgerTables(LedgerServer server, FollowerName name) {
      *
      * @param events for each followed table, whether it is an outbox
      * @param own the tables that this follower has written before
+     * @param proved those that must be proved tables
      */
-    public void prepare(Map<TableName, Boolean> events, Set<TableName> own) throws IOException {
+    public void prepare(Map<TableName, Boolean> events, Set<TableName> own, Set<TableName> proved) throws IOException {
+        List<Step> refused = new ArrayList<>();
+        for (Step step : plan(events, own, proved)) {
+            try {
+                server.store().define(step.definition(), "");
+            } catch (IOException e) {
+                if (ErrorCode.of(e) != ErrorCode.FORBIDDEN) {
+                    throw e;
+                }
+                refused.add(step);
+            }
+        }
+        requireNone(refused);
+    }
+
+    /** A definition that BlockDB lacks, and the command with which an admin adds it. */
+    private record Step(Operation definition, String command) {}
+
+    private List<Step> plan(Map<TableName, Boolean> events, Set<TableName> own, Set<TableName> proved)
+            throws IOException {
+        Set<TableName> unproved = new TreeSet<>(proved);
         Map<TableName, TablePolicy> missing = new TreeMap<>();
         events.forEach((table, outbox) -> missing.put(table, outbox ? TablePolicy.WRITE_ONCE : TablePolicy.VERSIONED));
         missing.put(name.transactions(), TablePolicy.WRITE_ONCE);
@@ -44,6 +66,9 @@ public record LedgerTables(LedgerServer server, FollowerName name) {
         List<Moment.Table> existing = moment.tables(false);
         for (Moment.Table table : existing) {
             TableName found = table.info().name();
+            if (table.proved()) {
+                unproved.remove(found);
+            }
             TablePolicy policy = missing.remove(found);
             if (policy != null) {
                 requireUsable(table, policy);
@@ -54,24 +79,27 @@ public record LedgerTables(LedgerServer server, FollowerName name) {
                 }
             }
         }
-        List<String> commands = new ArrayList<>();
-        for (Map.Entry<TableName, TablePolicy> table : missing.entrySet()) {
-            boolean erasable = !table.getKey().equals(name.position());
-            try {
-                server.store().define(new Operation.CreateTable(table.getKey(), table.getValue(), erasable), "");
-            } catch (IOException e) {
-                if (ErrorCode.of(e) != ErrorCode.FORBIDDEN) {
-                    throw e;
-                }
-                commands.add("blockdb-cli table create " + shellWord(table.getKey()) + " --policy " + table.getValue()
-                        + (erasable ? " --erasable" : ""));
-            }
+        List<Step> steps = new ArrayList<>();
+        missing.forEach((table, policy) -> {
+            boolean erasable = !table.equals(name.position());
+            steps.add(new Step(
+                    new Operation.CreateTable(table, policy, erasable),
+                    "blockdb-cli table create " + shellWord(table) + " --policy " + policy
+                            + (erasable ? " --erasable" : "")));
+        });
+        for (TableName table : unproved) {
+            steps.add(new Step(
+                    new Operation.SetProved(table, true), "blockdb-cli table alter " + shellWord(table) + " --proved"));
         }
-        if (!commands.isEmpty()) {
+        return steps;
+    }
+
+    private static void requireNone(List<Step> steps) {
+        if (!steps.isEmpty()) {
             throw FollowException.refusal(
-                    "this token can neither read nor create some tables in BlockDB",
+                    "this token cannot set up some tables in BlockDB",
                     "It needs the roles reader and writer for them. Let an admin run",
-                    commands.toArray(String[]::new));
+                    steps.stream().map(Step::command).toArray(String[]::new));
         }
     }
 

@@ -3,6 +3,7 @@ package io.blockdb.postgres.records;
 import io.blockdb.base.TableName;
 import io.blockdb.client.wire.JsonTree;
 import io.blockdb.client.wire.ResponseFields;
+import io.blockdb.postgres.columns.FollowOption;
 import io.blockdb.postgres.source.JsonText;
 import io.blockdb.postgres.source.Publication;
 import io.blockdb.postgres.source.Source;
@@ -12,8 +13,10 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
@@ -37,12 +40,13 @@ public record FollowState(
         Map<TableName, TableState> tables,
         List<String> incidents,
         List<String> schemas,
+        Set<FollowOption> options,
         boolean legacy) {
 
     public static final int INCIDENTS_MAX = 20;
 
     public static FollowState first(Source.Identity identity) {
-        return new FollowState(identity, 1, Publication.Version.NONE, Map.of(), List.of(), List.of(), false);
+        return new FollowState(identity, 1, Publication.Version.NONE, Map.of(), List.of(), List.of(), Set.of(), false);
     }
 
     public TableState table(TableName name) {
@@ -95,28 +99,39 @@ public record FollowState(
     public FollowState with(Map<TableName, TableState> changed) {
         Map<TableName, TableState> all = new TreeMap<>(tables);
         all.putAll(changed);
-        return new FollowState(identity, epoch, publication, all, incidents, schemas, legacy);
+        return new FollowState(identity, epoch, publication, all, incidents, schemas, options, legacy);
     }
 
     public FollowState with(Source.Identity found) {
-        return new FollowState(found, epoch, publication, tables, incidents, schemas, legacy);
+        return new FollowState(found, epoch, publication, tables, incidents, schemas, options, legacy);
     }
 
     public FollowState with(Publication.Version found) {
-        return new FollowState(identity, epoch, found, tables, incidents, schemas, legacy);
+        return new FollowState(identity, epoch, found, tables, incidents, schemas, options, legacy);
     }
 
     public FollowState withSchemas(Collection<String> names) {
         return new FollowState(
-                identity, epoch, publication, tables, incidents, List.copyOf(new TreeSet<>(names)), legacy);
+                identity, epoch, publication, tables, incidents, List.copyOf(new TreeSet<>(names)), options, legacy);
+    }
+
+    public boolean has(FollowOption option) {
+        return options.contains(option);
+    }
+
+    /** Adds options to those that it has. */
+    public FollowState withOptions(Set<FollowOption> more) {
+        Set<FollowOption> all = new TreeSet<>(options);
+        all.addAll(more);
+        return new FollowState(identity, epoch, publication, tables, incidents, schemas, all, legacy);
     }
 
     FollowState takenOver() {
-        return new FollowState(identity, epoch, publication, tables, incidents, schemas, false);
+        return new FollowState(identity, epoch, publication, tables, incidents, schemas, options, false);
     }
 
     public FollowState afterGap(String cause) {
-        return new FollowState(identity, epoch + 1, publication, tables, incidents, schemas, legacy)
+        return new FollowState(identity, epoch + 1, publication, tables, incidents, schemas, options, legacy)
                 .after(Part.GAP, cause);
     }
 
@@ -130,7 +145,7 @@ public record FollowState(
                     .orElse(newest.get(0)));
         }
         newest.add(kind + " at " + Instant.now().truncatedTo(ChronoUnit.SECONDS) + ": " + what);
-        return new FollowState(identity, epoch, publication, tables, newest, schemas, legacy);
+        return new FollowState(identity, epoch, publication, tables, newest, schemas, options, legacy);
     }
 
     /** The record of the source. Release 0.3.0 misses its list {@code tables} there, and so refuses to go on. */
@@ -148,12 +163,23 @@ public record FollowState(
             json.writeNumberField("publication_owner", publication.owner());
             JsonText.writeStrings(json, "incidents", incidents);
             JsonText.writeStrings(json, "schemas", schemas);
+            JsonText.writeStrings(
+                    json,
+                    "options",
+                    options.stream()
+                            .sorted()
+                            .map(option -> option.name().toLowerCase(Locale.ROOT))
+                            .toList());
         });
     }
 
     /** @param tables the records of the tables. Beside a state of 0.3.0 they are the rest of an interrupted takeover */
     static FollowState parse(ResponseFields json, Map<TableName, TableState> tables) throws IOException {
         boolean legacy = json.has("tables");
+        Set<FollowOption> options = new TreeSet<>();
+        for (String option : json.has("options") ? json.items("options", String.class) : List.<String>of()) {
+            options.add(FollowOption.valueOf(option.toUpperCase(Locale.ROOT)));
+        }
         return new FollowState(
                 new Source.Identity(json.text("system"), json.number("database"), json.number("timeline")),
                 json.number("epoch"),
@@ -166,6 +192,7 @@ public record FollowState(
                 legacy ? Takeover.parseTables(json) : tables,
                 json.items("incidents", String.class),
                 json.has("schemas") ? json.items("schemas", String.class) : List.of(),
+                options,
                 legacy);
     }
 }

@@ -4,6 +4,7 @@ import io.blockdb.base.TableName;
 import io.blockdb.postgres.LedgerServer;
 import io.blockdb.postgres.changes.StampWatcher;
 import io.blockdb.postgres.columns.ColumnChoice;
+import io.blockdb.postgres.columns.FollowOption;
 import io.blockdb.postgres.columns.Selection;
 import io.blockdb.postgres.columns.SourceColumn;
 import io.blockdb.postgres.compare.TableRepair;
@@ -93,8 +94,9 @@ public final class TableAdmission {
         if (!newSchemas.isEmpty()) {
             schemas.requireSchemas(newSchemas);
         }
-        FollowState state = stored.withSchemas(
-                Stream.concat(stored.schemas().stream(), newSchemas.stream()).toList());
+        FollowState state = stored.withSchemas(Stream.concat(stored.schemas().stream(), newSchemas.stream())
+                        .toList())
+                .withOptions(selection.options());
         Map<TableName, Boolean> named = selection.named();
         Map<String, Long> oids = catalog.resolve(Stream.concat(named.keySet().stream(), selection.chosen().stream())
                 .map(TableName::toString)
@@ -449,7 +451,8 @@ public final class TableAdmission {
         if (writer.hasPosition()) {
             own.add(source.name().position());
         }
-        new LedgerTables(server, source.name()).prepare(events, own);
+        new LedgerTables(server, source.name())
+                .prepare(events, own, provedAmong(state, events.keySet(), candidates.keySet()));
         // A schema may have no table yet, but the slot must not be older than the publication.
         if (candidates.isEmpty()
                 && (state.schemas().isEmpty() || !state.followed().isEmpty())) {
@@ -487,6 +490,14 @@ public final class TableAdmission {
         });
         recommendFullIdentity(candidates.values());
         return state.with(admitted);
+    }
+
+    /** The stored option concerns only new tables, so that an admin can end the proofs of one. */
+    private Set<TableName> provedAmong(FollowState state, Set<TableName> all, Set<TableName> added) {
+        if (selection.options().contains(FollowOption.PROVED)) {
+            return all;
+        }
+        return state.has(FollowOption.PROVED) ? added : Set.of();
     }
 
     /** The follower copies a table again if it was removed or became a partition. Its keys may have changed. */

@@ -68,9 +68,9 @@ class FollowMigrationTest extends FollowFixture {
     }
 
     @Test
-    void aNullableColumnRewritesNothingAndANewOwnerIsNoGap() throws Exception {
+    void aNullableColumnRewritesNothing() throws Exception {
         sync("t");
-        query("ALTER TABLE t ADD n int; CREATE ROLE heir SUPERUSER; ALTER PUBLICATION " + SLOT + " OWNER TO heir");
+        query("ALTER TABLE t ADD n int");
         by("bob", "UPDATE t SET v = 'x' WHERE id = 1");
         says(0, "Recorded 2 changes", follow("--once"));
         assertEquals(

@@ -89,6 +89,24 @@ public final class PostgresProcess implements AutoCloseable {
         }
     }
 
+    /** Makes a standby the primary of a new timeline. */
+    void promote() throws SQLException {
+        try (Connection connection = connect()) {
+            assertEquals("t", query(connection, "SELECT pg_promote(true, 500)"));
+        }
+    }
+
+    /** Makes a stopped standby a primary on the same timeline, as a clone of the disk is. */
+    void detach() throws IOException {
+        Files.delete(folder.resolve("data/standby.signal"));
+    }
+
+    /** Makes a stopped primary the standby of another server. It keeps its slots. */
+    void attachTo(PostgresProcess primary) throws IOException {
+        Files.createFile(folder.resolve("data/standby.signal"));
+        Files.writeString(folder.resolve("data/postgresql.auto.conf"), "primary_conninfo = '" + primary.url() + "'\n");
+    }
+
     /** A fast shutdown, which waits for replication. */
     void stop() throws Exception {
         signal("INT");

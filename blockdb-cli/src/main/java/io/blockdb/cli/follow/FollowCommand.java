@@ -63,7 +63,7 @@ public final class FollowCommand extends SentenceCommand {
             arity = "0..1",
             paramLabel = "SOURCE",
             description =
-                    "postgresql://USER@HOST:PORT/DATABASE, with parameters of pgjdbc such as ?sslmode=verify-full."
+                    "postgresql://USER@HOST:PORT/DATABASE, with parameters of libpq or pgjdbc such as ?sslmode=verify-full."
                             + " The password comes from PGPASSWORD or ~/.pgpass.")
     private @Nullable String address;
 
@@ -89,6 +89,11 @@ public final class FollowCommand extends SentenceCommand {
             names = "--repair",
             description = "Record a gap if there is one, make the records equal to the rows, and go on.")
     private boolean repair;
+
+    @Option(
+            names = "--failover",
+            description = "If a promoted standby continues the ledger but lacks the slot, record a gap and go on.")
+    private boolean failover;
 
     @Option(
             names = "--remove",
@@ -122,6 +127,7 @@ public final class FollowCommand extends SentenceCommand {
         } else if (url == null) {
             throw new UsageException("name the SOURCE, as in postgresql://USER@HOST:PORT/DATABASE");
         }
+        url.warnings().forEach(messages()::warning);
         try {
             if (status) {
                 return status(url, chosen, json);
@@ -155,12 +161,12 @@ public final class FollowCommand extends SentenceCommand {
     }
 
     private void requireOneTask(Selection selection) {
-        if (Stream.of(check, status, remove, show != null, once || repair)
+        if (Stream.of(check, status, remove, show != null, once || repair || failover)
                         .filter(given -> given)
                         .count()
                 > 1) {
             throw new UsageException(
-                    "--check, --status, --show and --remove cannot be combined with each other, --once or --repair");
+                    "--check, --status, --show and --remove cannot be combined with each other, --once, --repair or --failover");
         }
         if (remove && !selection.chosen().isEmpty()) {
             // Without --table this would end the whole follower, which is hardly what the user means.
@@ -250,7 +256,7 @@ public final class FollowCommand extends SentenceCommand {
             throws IOException, SQLException {
         try (TerminalReporter reporter = new TerminalReporter(session(), "Following");
                 FollowProgress progress = new FollowProgress(reporter, metricsFile)) {
-            new Follower(server(), selection, once, repair, progress).run(url, chosen);
+            new Follower(server(), selection, once, repair, failover, progress).run(url, chosen);
             return "Recorded " + CountFormat.format(progress.written(), "change");
         }
     }

@@ -40,7 +40,7 @@ public final class MirrorCommand extends BaseCommand {
             required = true,
             paramLabel = "URL",
             description =
-                    "postgresql://USER@HOST:PORT/DATABASE, with parameters of pgjdbc such as ?sslmode=verify-full."
+                    "postgresql://USER@HOST:PORT/DATABASE, with parameters of libpq or pgjdbc such as ?sslmode=verify-full."
                             + " The password comes from PGPASSWORD or ~/.pgpass.")
     private String to;
 
@@ -73,6 +73,7 @@ public final class MirrorCommand extends BaseCommand {
         List<TableName> names =
                 tables.stream().distinct().map(TableNames::parse).toList();
         checkArguments(names);
+        url.warnings().forEach(messages()::warning);
         MirrorJob job = new MirrorJob(
                 new RemoteLedgerServer(RemoteDatabaseProvider.required(root(), "mirror")), url, schema, names);
         try {

@@ -46,6 +46,9 @@ public final class StampWatcher {
     /** How often all stamps are read, so that a migration without any later change is noticed too. */
     public static final Duration PERIOD = Duration.ofSeconds(10);
 
+    private static final String NEW_OWNER =
+            "the follower's publication has a new owner, and may have left changes out before";
+
     private final Source source;
     private final RowStore store;
     private final FollowProgress progress;
@@ -133,6 +136,13 @@ public final class StampWatcher {
     public void read(List<TableName> names) throws IOException, SQLException {
         SourceCatalog.Reading reading =
                 new SourceCatalog(source).read(store.state().oids(names));
+        Publication.Version known = store.state().publication();
+        if (strict
+                && reading.sound()
+                && known.version() != reading.publication().version()
+                && known.isContinuedBy(reading.publication())) {
+            recordNewOwner(reading.publication());
+        }
         Map<TableName, String> broken = findGaps(store.state(), names, reading);
         if (strict && reading.publication().oid() != store.state().publication().oid()) {
             throw new Publication(source).dropped();
@@ -155,6 +165,21 @@ public final class StampWatcher {
         }
     }
 
+    /** Its options may have been changed and changed back too. That concerns all tables, and not only those of this reading. */
+    private void recordNewOwner(Publication.Version publication) throws IOException {
+        FollowState state = store.state();
+        Map<TableName, TableState> doubted = new TreeMap<>();
+        for (TableName name : state.followed()) {
+            doubts.put(name, new Freshness(doubts.get(name)));
+            doubted.put(name, state.table(name).doubted(Doubt.Cause.GAP, since(name)));
+        }
+        store.record(
+                state.with(doubted).with(publication).after(Part.GAP, NEW_OWNER),
+                Part.GAP,
+                Map.of("cause", JsonText.quote(NEW_OWNER)));
+        progress.warn("recorded a gap: " + NEW_OWNER);
+    }
+
     /** For each table whose changes the log may lack, the reason. */
     public static Map<TableName, String> findGaps(
             FollowState state, List<TableName> names, SourceCatalog.Reading reading) {
@@ -164,6 +189,8 @@ public final class StampWatcher {
             SourceTable found = reading.tables().get(state.table(name).oid());
             if (altered) {
                 gaps.put(name, "the follower's publication was altered, so the log may lack changes");
+            } else if (state.publication().version() != reading.publication().version()) {
+                gaps.put(name, NEW_OWNER);
             } else if (found != null && found.membership() != state.table(name).membership()) {
                 gaps.put(name, name + " was taken out of the publication, so the log may lack changes");
             }

@@ -160,6 +160,6 @@ public record FollowRemoval(Source source, LedgerServer server, HashSecret secre
         FollowSetup.requireLog(source, true, identity, position);
         writer.store(
                 FollowSetup.takeOver(source, writer, progress, position.state()).with(identity));
-        new Follower(server, Selection.of(secret), true, false, progress).drain(source, writer);
+        new Follower(server, Selection.of(secret), true, false, false, progress).drain(source, writer);
     }
 }

@@ -45,19 +45,30 @@ public final class Follower {
     private final LedgerServer server;
     private final Selection selection;
     private final boolean once;
+    private final boolean failover;
     private final FollowProgress progress;
 
     /** Holds until the backlog is recorded. A later gap needs a new decision. */
     private boolean repair;
 
-    /** Whether the set-up has succeeded once. Before that, a failure probably is a mistake in the arguments. */
+    /** Whether a promotion allows a gap. It holds for one connection, until the stream has recognised the log. */
+    private boolean promoted;
+
+    /** Whether it has streamed, or has waited as a spare. Before that, a failure probably is a mistake in the arguments. */
     private boolean started;
 
-    public Follower(LedgerServer server, Selection selection, boolean once, boolean repair, FollowProgress progress) {
+    public Follower(
+            LedgerServer server,
+            Selection selection,
+            boolean once,
+            boolean repair,
+            boolean failover,
+            FollowProgress progress) {
         this.server = server;
         this.selection = selection;
         this.once = once;
         this.repair = repair;
+        this.failover = failover;
         this.progress = progress;
     }
 
@@ -65,7 +76,7 @@ public final class Follower {
         for (; ; progress.pause(1_000)) {
             try (Source source = new Source(url, name)) {
                 progress.await(
-                        source::tryLock,
+                        () -> tryLock(source),
                         once,
                         "another follower has the name '" + source.name().text() + "'");
                 progress.watchSlot(source);
@@ -94,6 +105,12 @@ public final class Follower {
         }
     }
 
+    private boolean tryLock(Source source) throws SQLException {
+        boolean locked = source.tryLock();
+        started |= !locked;
+        return locked;
+    }
+
     private <E extends Exception> void retry(E failure, boolean passing, @Nullable String message) throws E {
         if (!passing || !started || once) {
             throw failure;
@@ -103,15 +120,17 @@ public final class Follower {
 
     private void follow(Source source, LedgerWriter writer) throws IOException, SQLException {
         TableAdmission admission = new TableAdmission(source, server, writer, selection, progress);
+        FollowSetup setup = new FollowSetup(source, writer, admission, progress);
+        promoted = failover && setup.isPromoted();
         for (String unreadable = null; ; ) {
             progress.awaitSlot(source, once);
-            new FollowSetup(source, writer, admission, progress).prepare(repair, unreadable);
+            setup.prepare(repair || (promoted && (unreadable != null || source.lacksSlot())), unreadable);
             try {
                 stream(source, writer, admission);
                 return;
             } catch (FollowException e) {
                 // Only the stream can find out that a slot which looks sound is of no use.
-                if (!repair || !e.isLogLost() || unreadable != null) {
+                if (!(repair || promoted) || !e.isLogLost() || unreadable != null) {
                     throw e;
                 }
                 writer.flush();
@@ -172,6 +191,7 @@ public final class Follower {
                     writer.store(reached);
                 }
                 repair &= reached.lsn() < backlogEnd;
+                promoted = false;
                 if (admission == null) {
                     done = reached.lsn() >= backlogEnd;
                 } else if (catalog.isDue()) {

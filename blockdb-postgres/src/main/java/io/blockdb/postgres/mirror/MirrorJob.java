@@ -85,7 +85,7 @@ public final class MirrorJob {
     }
 
     public Report check(Reporter reporter) throws IOException, SQLException {
-        try (SqlSession sql = new SqlSession(url)) {
+        try (SqlSession sql = new SqlSession(url.primary())) {
             MirrorCheck result = new MirrorCheck(sql);
             result.run(server, schema, names, new MirrorProgress(reporter));
             return result;
@@ -96,7 +96,7 @@ public final class MirrorJob {
     public String copy(boolean once, boolean rebuild, Reporter reporter) throws IOException, SQLException {
         MirrorProgress progress = new MirrorProgress(reporter);
         for (; ; ) {
-            try (SqlSession sql = new SqlSession(url)) {
+            try (SqlSession sql = new SqlSession(url.primary())) {
                 Mirror mirror = new Mirror(server, sql, schema, progress);
                 try (MirrorFeed feed = mirror.prepare(names, rebuild && !started)) {
                     mirror.follow(feed, once, () -> {

@@ -46,15 +46,18 @@ public record FollowSetup(Source source, LedgerWriter writer, TableAdmission adm
             try {
                 requireLog(source, writer.hasPosition(), identity, position);
             } catch (FollowException e) {
-                if (!repair || !e.isLogLost()) {
+                if (!e.isLogLost()) {
                     throw e;
                 }
-                lost = e.problem();
+                boolean promoted = source.lacksSlot() && isPromoted();
+                lost = e.problem() + (promoted ? " after a promotion to timeline " + identity.timeline() : "");
+                if (!repair) {
+                    throw promoted ? FollowException.lostByPromotion(lost) : e;
+                }
             }
         }
         FollowState state = withoutUnusedNumbers(position.state());
-        if (!identity.system().equals(state.identity().system())
-                || identity.database() != state.identity().database()) {
+        if (!identity.hasDatabaseOf(state.identity())) {
             state = rebind(state);
         } else if (lost != null) {
             state = rebindColumns(state, unreadable != null || !hasHistory(identity, position));
@@ -86,6 +89,25 @@ public record FollowSetup(Source source, LedgerWriter writer, TableAdmission adm
         }
     }
 
+    /**
+     * Whether the source is on a later timeline that has all of the ledger's history, and the publication is as it was. A clone stays on
+     * its timeline, and a former primary has an earlier one.
+     */
+    public boolean isPromoted() throws IOException, SQLException {
+        if (!writer.hasPosition()) {
+            return false;
+        }
+        FollowState state = writer.state();
+        Source.Identity identity = source.identity();
+        if (identity.timeline() <= state.identity().timeline() || !hasHistory(identity, writer.position())) {
+            return false;
+        }
+        SourceCatalog.Reading reading = new SourceCatalog(source).read(state.oids(state.followed()));
+        return state.publication().isContinuedBy(reading.publication())
+                && StampWatcher.findGaps(state.with(reading.publication()), state.followed(), reading)
+                        .isEmpty();
+    }
+
     /** Throws unless the slot continues a position. The position is stored before the slot is made. */
     public static void requireLog(Source source, boolean stored, Source.Identity identity, Position position)
             throws IOException, SQLException {
@@ -97,6 +119,10 @@ public record FollowSetup(Source source, LedgerWriter writer, TableAdmission adm
             source.requireHistory(identity, position.state().identity(), position.lsn());
             source.requireSlot(source.name().inSource(), position.lsn());
             new Publication(source).requireSame(position.state().publication());
+        } else if (!position.state().followed().isEmpty()
+                && identity.hasDatabaseOf(position.state().identity())) {
+            // The follower has stopped between a gap and its new slot. A former primary must not get that slot.
+            source.requireHistory(identity, position.state().identity(), 0);
         }
     }
 

@@ -35,6 +35,16 @@ public final class FollowException extends RuntimeException {
                         + " makes the records equal to the rows, and goes on");
     }
 
+    /** A promoted standby continues the ledger, but lacks the slot. */
+    public static FollowException lostByPromotion(String problem) {
+        return new FollowException(
+                false,
+                true,
+                problem,
+                "Changes may be missing. Run follow with --failover: after each such promotion, it records the gap,"
+                        + " makes the records equal to the rows, and goes on. --repair does that once");
+    }
+
     /** The slot is sound, but the log may lack changes. */
     public static FollowException needsRepair(String problem) {
         return new FollowException(

@@ -20,7 +20,7 @@ public record Publication(Source source) {
 
         public static final Version NONE = new Version(0, 0, 0);
 
-        /** A new owner explains a new version. Otherwise the options may have left changes out for a while. */
+        /** Whether the follower may go on without a person. A new owner explains a new version, but may hide other changes. */
         public boolean isContinuedBy(Version later) {
             return oid == later.oid && (version == later.version || (owner != 0 && owner != later.owner));
         }
@@ -120,7 +120,7 @@ public record Publication(Source source) {
         try {
             source.sql().execute(statement);
         } catch (SQLException e) {
-            if (Source.NO_PRIVILEGE.equals(e.getSQLState()) || "25006".equals(e.getSQLState())) {
+            if (Source.NO_PRIVILEGE.equals(e.getSQLState()) || SqlSession.READ_ONLY.equals(e.getSQLState())) {
                 throw FollowException.refusal(
                         "this user cannot change the publication: " + SqlSession.message(e),
                         "Let an admin run",

@@ -39,7 +39,11 @@ public final class Source implements AutoCloseable {
     private final int moneyScale;
 
     /** @param database the id of the database, which one that was dropped and restored does not keep */
-    public record Identity(String system, long database, long timeline) {}
+    public record Identity(String system, long database, long timeline) {
+        public boolean hasDatabaseOf(Identity other) {
+            return system.equals(other.system) && database == other.database;
+        }
+    }
 
     /**
      * A replication slot.
@@ -56,7 +60,7 @@ public final class Source implements AutoCloseable {
 
     /** @param chosen null for the name of the database */
     public Source(PostgresUrl url, @Nullable FollowerName chosen) throws SQLException {
-        this.url = url.withDeadline();
+        this.url = url.withDeadline().primary();
         sql = SqlSession.exclusive(this.url);
         try {
             version = Integer.parseInt(sql.value("SHOW server_version_num")) / 10_000;
@@ -207,10 +211,15 @@ public final class Source implements AutoCloseable {
 
     /** Throws unless this is the expected database, and its log leads through an LSN of the expected timeline. */
     public void requireHistory(Identity found, Identity expected, long lsn) throws SQLException {
-        if (!found.system().equals(expected.system()) || found.database() != expected.database()) {
+        if (!found.hasDatabaseOf(expected)) {
             throw FollowException.lostLog(
                     "this is another or a restored database: expected system %s and database %s, found %s and %s"
                             .formatted(expected.system(), expected.database(), found.system(), found.database()));
+        }
+        if (found.timeline() < expected.timeline()) {
+            throw FollowException.lostLog(
+                    "this is a former primary, or was restored from one: expected timeline %s or later, found %s"
+                            .formatted(expected.timeline(), found.timeline()));
         }
         long end = found.timeline() == expected.timeline() ? endOfLog() : 0;
         if (found.timeline() > expected.timeline()) {
@@ -234,6 +243,11 @@ public final class Source implements AutoCloseable {
     /** The follower's own slot, or null. */
     public @Nullable Slot slot() throws SQLException {
         return slot(name.inSource());
+    }
+
+    public boolean lacksSlot() throws SQLException {
+        Slot slot = slot();
+        return slot == null || slot.lost();
     }
 
     private @Nullable Slot slot(String slot) throws SQLException {

@@ -7,25 +7,32 @@ import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.security.SecureRandom;
 import java.sql.Connection;
+import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Properties;
+import java.util.StringJoiner;
 import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.postgresql.PGProperty;
 
 /** The address of a PostgreSQL database. Its text and its messages never have the password. */
 public final class PostgresUrl {
 
+    private static final String HOST = "(?:[\\w.-]++|\\[[\\p{XDigit}:.]+])";
     private static final Pattern FORM = Pattern.compile("(?:jdbc:)?postgres(?:ql)?://"
             + "(?:(?<user>[^:/?]*)(?::(?<password>[^/?]*))?@)?"
-            + "(?<hosts>(?:(?:[\\w.-]++|\\[[\\p{XDigit}:.]+])(?::\\d{1,5}+)?,?)++)"
+            + "(?<hosts>(?:" + HOST + "(?::\\d{1,5}+)?,?)*+)"
             + "(?:/(?<database>[^/?@]*))?(?:\\?(?<query>\\w+=.*))?");
 
     /** The longest silence of a connection, unless the parameter {@code socketTimeout} gives another. */
@@ -35,7 +42,12 @@ public final class PostgresUrl {
             Map.of("replication", "database", "preferQueryMode", "simple");
 
     private final String argument;
-    private final String place;
+
+    /** Each perhaps with its port. */
+    private final List<String> hosts;
+
+    private final String database;
+    private final ConnectionParameters parameters;
     private final Properties properties = new Properties();
     private final long owner;
     private final int silenceSeconds;
@@ -57,42 +69,121 @@ public final class PostgresUrl {
                 Map.of("ApplicationName", "blockdb " + command, "tcpKeepAlive", "true", "loginTimeout", "30"));
         // Otherwise the driver sends the application's name with SET, which a pool may pass on to its next client.
         properties.setProperty("assumeMinServerVersion", "10");
+        Map<String, String> given = new LinkedHashMap<>();
         for (String name : List.of("user", "password", "sslmode", "sslrootcert")) {
-            set(name, variables.apply("PG" + name.toUpperCase(Locale.ROOT)));
+            set(given, name, variables.apply("PG" + name.toUpperCase(Locale.ROOT)));
         }
-        set("user", decode(url.group("user")));
-        set("password", decode(url.group("password")));
+        set(given, "user", decode(url.group("user")));
+        set(given, "password", decode(url.group("password")));
         for (String parameter :
                 Objects.requireNonNullElse(url.group("query"), "").split("&", -1)) {
             int equals = parameter.indexOf('=');
             if (equals > 0) {
-                set(parameter.substring(0, equals), decode(parameter.substring(equals + 1)));
+                set(given, parameter.substring(0, equals), decode(parameter.substring(equals + 1)));
             } else if (!parameter.isEmpty()) {
                 throw malformed();
             }
         }
-        place = url.group("hosts") + "/" + URLEncoder.encode(decode(url.group("database")), UTF_8);
+        hosts = takeHosts(url.group("hosts"), given);
+        database = Objects.requireNonNullElse(given.remove("dbname"), decode(url.group("database")));
+        parameters = new ConnectionParameters(argument, given);
+        properties.putAll(parameters.properties());
         owner = new SecureRandom().nextLong() & Long.MAX_VALUE;
         silenceSeconds = 0;
     }
 
-    private PostgresUrl(PostgresUrl other, Map<String, String> more, int silenceSeconds) {
+    private PostgresUrl(PostgresUrl other, List<String> hosts, Map<String, String> more, int silenceSeconds) {
         this.silenceSeconds = silenceSeconds;
         owner = other.owner;
         argument = other.argument;
-        place = other.place;
+        this.hosts = hosts;
+        database = other.database;
+        parameters = other.parameters;
         properties.putAll(other.properties);
         properties.putAll(more);
     }
 
+    /** As in libpq, the parameters {@code host} and {@code port} replace those of the address, and one port holds for all hosts. */
+    private List<String> takeHosts(String authority, Map<String, String> given) {
+        List<String> names = new ArrayList<>();
+        List<String> ports = new ArrayList<>();
+        for (Matcher host = Pattern.compile("(" + HOST + "):?(\\d*)").matcher(authority); host.find(); ) {
+            names.add(host.group(1));
+            ports.add(host.group(2));
+        }
+        String named = given.getOrDefault("host", "");
+        if (named.matches("[\\w.:-]++(?:,[\\w.:-]++)*+")) {
+            given.remove("host");
+            names = Stream.of(named.split(","))
+                    .map(name -> name.contains(":") ? "[" + name + "]" : name)
+                    .toList();
+        }
+        ports = List.of(Objects.requireNonNullElse(given.remove("port"), String.join(",", ports))
+                .split(",", -1));
+        if (names.isEmpty() || (ports.size() > 1 && ports.size() != names.size())) {
+            throw malformed();
+        }
+        List<String> places = new ArrayList<>();
+        for (int i = 0; i < names.size(); i++) {
+            String port = ports.get(ports.size() == 1 ? 0 : i);
+            if (!port.matches("\\d{0,5}")) {
+                throw malformed();
+            }
+            places.add(names.get(i) + (port.isEmpty() ? "" : ":" + port));
+        }
+        return places;
+    }
+
+    /** One for each parameter that has no effect. */
+    public List<String> warnings() {
+        return parameters.warnings();
+    }
+
+    /**
+     * Of several hosts, the first that is a primary now. The driver would choose anew for each connection. A follower could then check
+     * the history of one server, and read the log of another.
+     */
+    public PostgresUrl primary() throws SQLException {
+        if (hosts.size() == 1) {
+            return this;
+        }
+        StringJoiner findings = new StringJoiner("; ", "expected a primary among the hosts. ", "");
+        String state = null;
+        for (String host : hosts) {
+            PostgresUrl one = new PostgresUrl(this, List.of(host), Map.of(), silenceSeconds);
+            try {
+                one.requirePrimary();
+                return one;
+            } catch (SQLException e) {
+                findings.add(host + ": " + SqlSession.message(e));
+                // Another try is worthwhile if any host may become the primary.
+                state = state == null || SqlSession.isTransient(e) ? e.getSQLState() : state;
+            }
+        }
+        throw new SQLException(findings.toString(), state);
+    }
+
+    private void requirePrimary() throws SQLException {
+        try (Connection connection = connect(() -> false);
+                Statement statement = connection.createStatement();
+                ResultSet role = statement.executeQuery(
+                        "SELECT pg_catalog.pg_is_in_recovery(), pg_catalog.current_setting('transaction_read_only') = 'on'")) {
+            role.next();
+            boolean standby = role.getBoolean(1);
+            if (standby || (parameters.needsWritable() && role.getBoolean(2))) {
+                throw new SQLException(standby ? "it is a standby" : "it is read-only", SqlSession.READ_ONLY);
+            }
+        }
+    }
+
     /** The same database, for connections that also take the commands of logical replication. */
     public PostgresUrl forReplication() {
-        return new PostgresUrl(this, REPLICATION, silenceSeconds);
+        return new PostgresUrl(this, hosts, REPLICATION, silenceSeconds);
     }
 
     /** The same database, for ordinary connections. */
     PostgresUrl forQueries() {
-        PostgresUrl plain = new PostgresUrl(this, Map.of(), silenceSeconds);
+        PostgresUrl plain = new PostgresUrl(this, hosts, Map.of(), silenceSeconds);
         plain.properties.remove("replication");
         return plain;
     }
@@ -104,12 +195,12 @@ public final class PostgresUrl {
             throw new UsageException(argument + ": expected a number of seconds for socketTimeout");
         }
         int seconds = Integer.parseInt(given);
-        return new PostgresUrl(this, Map.of(), seconds == 0 ? SILENCE_SECONDS : seconds);
+        return new PostgresUrl(this, hosts, Map.of(), seconds == 0 ? SILENCE_SECONDS : seconds);
     }
 
     /** The name of the database; empty if the address leaves it to the server. */
     public String database() {
-        return URLDecoder.decode(place.substring(place.indexOf('/') + 1), UTF_8);
+        return database;
     }
 
     /** A random number that tells the connections of one command from all others. Derived addresses share it. */
@@ -117,9 +208,9 @@ public final class PostgresUrl {
         return owner;
     }
 
-    private void set(String name, String value) {
+    private static void set(Map<String, String> given, String name, String value) {
         if (!value.isEmpty()) {
-            properties.setProperty(name, value);
+            given.put(name, value);
         }
     }
 
@@ -155,7 +246,7 @@ public final class PostgresUrl {
      * @param serverWorks whether a silent connection may wait beyond its deadline
      */
     Connection connect(BooleanSupplier serverWorks) throws SQLException {
-        String address = "jdbc:postgresql://" + place;
+        String address = "jdbc:postgresql://" + place();
         Properties stateless = new Properties();
         stateless.putAll(properties);
         PGProperty.PREPARE_THRESHOLD.set(stateless, 0);
@@ -167,8 +258,12 @@ public final class PostgresUrl {
                 : new org.postgresql.Driver().connect(address, stateless);
     }
 
+    private String place() {
+        return String.join(",", hosts) + "/" + URLEncoder.encode(database, UTF_8);
+    }
+
     @Override
     public String toString() {
-        return "PostgreSQL at " + place;
+        return "PostgreSQL at " + place();
     }
 }

@@ -31,6 +31,7 @@ public final class SqlSession implements AutoCloseable {
 
     public static final int NAME_BYTES_MAX = 63;
     public static final String LOCK_NOT_AVAILABLE = "55P03";
+    public static final String READ_ONLY = "25006";
     private static final String CANNOT_CONNECT_NOW = "57P03";
 
     /**
@@ -256,7 +257,8 @@ public final class SqlSession implements AutoCloseable {
 
     /** Whether a failure may pass: a lost connection, a deadlock, a lack of resources, a restart, a standby or a lock. */
     public static boolean isTransient(SQLException failure) {
-        return String.valueOf(failure.getSQLState()).matches("(08|40|53|57)...|25006|" + LOCK_NOT_AVAILABLE);
+        return String.valueOf(failure.getSQLState())
+                .matches("(08|40|53|57)...|" + READ_ONLY + "|" + LOCK_NOT_AVAILABLE);
     }
 
     /** Whether a row, table, view, column or function is missing, is in the way, or has another definition. */

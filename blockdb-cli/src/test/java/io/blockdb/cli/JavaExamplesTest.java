@@ -48,6 +48,8 @@ final class JavaExamplesTest {
             import io.blockdb.db.Activity;
             import io.blockdb.db.ActivityQuery;
             import io.blockdb.db.JsonObjects;
+            import io.blockdb.records.*;
+            import com.fasterxml.jackson.databind.ObjectMapper;
             import java.math.BigDecimal;
             import java.nio.file.*;
             import java.time.*;

@@ -1,6 +1,7 @@
 package io.blockdb.client;
 
 import io.blockdb.base.Author;
+import io.blockdb.base.Internal;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
 import io.blockdb.client.trust.HttpProofs;
@@ -703,6 +704,26 @@ public final class BlockDbClient implements AutoCloseable {
      */
     public List<String> verifierKeys() {
         return admin.signingKeys().stream().map(key -> key.key().toString()).toList();
+    }
+
+    /**
+     * Sends a call, with this client's retries.
+     *
+     * @hidden
+     */
+    @Internal
+    public <T> T call(ApiCall<T> call) {
+        return runner.call(call);
+    }
+
+    /**
+     * Null if the client has no verifier keys.
+     *
+     * @hidden
+     */
+    @Internal
+    public @Nullable TrustedDatabase trustedDatabase() {
+        return trusted;
     }
 
     private TrustedDatabase trusted() {

@@ -8,6 +8,6 @@ import org.junit.jupiter.api.Test;
 class ApiTest {
     @Test
     void offersWhatTheListsSay() throws Exception {
-        ApiCheck.check(List.of("io.blockdb.client", "io.blockdb.client.junit"));
+        ApiCheck.check(List.of("io.blockdb.client", "io.blockdb.client.junit", "io.blockdb.records"));
     }
 }

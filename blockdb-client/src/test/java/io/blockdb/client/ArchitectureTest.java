@@ -51,6 +51,27 @@ class ArchitectureTest {
                 .check(CLASSES);
     }
 
+    @Test
+    void recordsAddNoDependency() {
+        classes()
+                .should()
+                .onlyDependOnClassesThat()
+                .resideInAnyPackage(
+                        "",
+                        "java..",
+                        "javax.sql",
+                        "io.blockdb.records",
+                        "io.blockdb.client..",
+                        "io.blockdb.proof",
+                        "io.blockdb.base",
+                        "io.blockdb.service",
+                        "io.blockdb.db",
+                        "org.jspecify.annotations")
+                .check(new ClassFileImporter()
+                        .withImportOption(new ImportOption.DoNotIncludeTests())
+                        .importPackages("io.blockdb.records"));
+    }
+
     /** These classes lead to the engine's libraries, which the client does not need. */
     @Test
     void theClientOpensNoDatabase() {

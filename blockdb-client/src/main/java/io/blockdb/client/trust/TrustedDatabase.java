@@ -21,6 +21,7 @@ import io.blockdb.proof.Keyring;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.ProofException;
 import io.blockdb.proof.ProvedEntry;
+import io.blockdb.proof.ProvedRevision;
 import io.blockdb.proof.ProvedTransaction;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.ShardLayout;
@@ -403,6 +404,19 @@ public final class TrustedDatabase {
             present(id);
         }
         return proved;
+    }
+
+    /** The sequence of the erasure that explains why the receipt of a put has no value. Fails if the source shows none. */
+    public long requireErasure(ProvedReceipt put) {
+        ProvedEntry entry = put.entry();
+        ProvedEntry erasure = CheckedRead.isSalted(put.receipt().entry())
+                ? erasureOf(entry.checkpoint().origin().ledgerId(), entry.sequence())
+                : null;
+        if (erasure == null) {
+            throw UnprovedException.withoutValue(
+                    ProvedRevision.State.WITHHELD, put.receipt().toJson());
+        }
+        return erasure.sequence();
     }
 
     /** The entry that has erased a value; null if the source shows none. */

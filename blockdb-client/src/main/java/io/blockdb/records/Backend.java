@@ -1,0 +1,69 @@
+package io.blockdb.records;
+
+import io.blockdb.base.Author;
+import io.blockdb.base.TableName;
+import io.blockdb.client.Key;
+import io.blockdb.client.Table;
+import io.blockdb.db.TableInfo;
+import io.blockdb.db.TablePolicy;
+import io.blockdb.proof.Receipt;
+import io.blockdb.records.LedgerException.Reason;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A directory or a server, in bytes. Each method fails with a {@link LedgerException}.
+ *
+ * <p>Threading: any thread.
+ */
+interface Backend {
+    /** A record that is not absent. Its value is null if it was erased. */
+    record Found(byte @Nullable [] value) {}
+
+    /** A page of a history, the newest first. Unless it is the last, it has the first version of the next page, and its cursor. */
+    record Revisions(
+            List<StoredVersion> versions,
+            @Nullable StoredVersion older,
+            @Nullable String cursor) {}
+
+    /** A table that was created, and that the caller may use. */
+    Optional<TableInfo> table(String name);
+
+    void create(Table table);
+
+    /** Writes all or nothing, and returns the sequence of the first write. Call {@link #requireTables} first. */
+    long write(List<Write> writes, Author author);
+
+    Optional<Found> find(Key key);
+
+    Revisions history(Key key, int size, @Nullable String cursor);
+
+    /** @param sequence null for the newest entry */
+    Optional<Receipt> receipt(Key key, @Nullable Long sequence);
+
+    void close();
+
+    /** Asks first, because a server lets only an admin create a table, even one that exists. */
+    default void createIfMissing(Table table) {
+        TableInfo wanted = new TableInfo(
+                TableName.of(table.name()), TablePolicy.valueOf(table.policy().name()), table.erasable(), true);
+        if (table(table.name()).filter(wanted::equals).isEmpty()) {
+            create(table);
+        }
+    }
+
+    /** The database would create a missing table by itself, write-once and not erasable. */
+    default void requireTables(List<Write> writes) {
+        writes.stream().map(write -> write.key().table()).distinct().forEach(name -> {
+            if (table(name).isEmpty()) {
+                throw new LedgerException(
+                        Reason.REFUSED,
+                        "table '" + name
+                                + "' was not created, or the caller has no right to it. Create it with Ledger.createTable,"
+                                + " or with: blockdb-cli table create " + name + " --policy versioned --erasable",
+                        null);
+            }
+        });
+    }
+}

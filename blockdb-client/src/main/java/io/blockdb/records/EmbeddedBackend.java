@@ -1,0 +1,164 @@
+package io.blockdb.records;
+
+import io.blockdb.base.Author;
+import io.blockdb.base.TableName;
+import io.blockdb.client.Key;
+import io.blockdb.client.Table;
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.ConflictException;
+import io.blockdb.db.HistoryPage;
+import io.blockdb.db.Options;
+import io.blockdb.db.Revision;
+import io.blockdb.db.TableInfo;
+import io.blockdb.db.TablePolicy;
+import io.blockdb.db.WriteBatch;
+import io.blockdb.proof.Receipt;
+import io.blockdb.records.LedgerException.Reason;
+import io.blockdb.service.ErrorCode;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+
+/** A database in this process. The cursor of a history is the sequence at which it goes on. */
+record EmbeddedBackend(BlockDb db) implements Backend {
+    /** As on a server. */
+    private static final int PAGE_BYTES = 8 << 20;
+
+    static EmbeddedBackend open(Path directory) {
+        return new EmbeddedBackend(call(() -> BlockDb.open(directory, Options.defaults())));
+    }
+
+    @Override
+    public Optional<TableInfo> table(String name) {
+        return Optional.of(db.shard().table(TableName.of(name))).filter(TableInfo::declared);
+    }
+
+    @Override
+    public void create(Table table) {
+        call(() -> db.createTable(
+                TableName.of(table.name()), TablePolicy.valueOf(table.policy().name()), table.erasable()));
+    }
+
+    @Override
+    public long write(List<Write> writes, Author author) {
+        return call(() -> {
+            WriteBatch batch = new WriteBatch().onBehalfOf(author);
+            writes.forEach(write -> add(batch, write));
+            return db.write(batch).sequence();
+        });
+    }
+
+    private static void add(WriteBatch batch, Write write) {
+        TableName table = tableOf(write.key());
+        byte[] key = write.key().bytes();
+        if (write.value() == null) {
+            batch.delete(table, key);
+        } else {
+            batch.put(table, key, write.value());
+        }
+        if (Objects.equals(write.expected(), Version.ABSENT)) {
+            batch.expectAbsent(table, key);
+        } else if (write.expected() != null) {
+            batch.expect(table, key, write.expected());
+        }
+    }
+
+    @Override
+    public Optional<Found> find(Key key) {
+        return call(() -> Optional.ofNullable(db.find(tableOf(key), key.bytes())))
+                .map(found -> new Found(found.value()));
+    }
+
+    @Override
+    public Revisions history(Key key, int size, @Nullable String cursor) {
+        return call(() -> {
+            HistoryPage page = page(key, cursor == null ? Long.MAX_VALUE : sequenceOf(cursor, key), size);
+            List<StoredVersion> versions = new ArrayList<>();
+            for (Revision each : page.revisions()) {
+                versions.add(stored(each));
+            }
+            return page.next() < 0
+                    ? new Revisions(versions, null, null)
+                    : new Revisions(
+                            versions,
+                            stored(page(key, page.next(), 1).revisions().get(0)),
+                            Long.toString(page.next()));
+        });
+    }
+
+    private long sequenceOf(String cursor, Key key) throws IOException {
+        if (!cursor.matches("[0-9]{1,18}") || !hasEntry(key, Long.parseLong(cursor))) {
+            throw new IllegalArgumentException(
+                    "this is no cursor of the history of " + key + ": start again without a cursor");
+        }
+        return Long.parseLong(cursor);
+    }
+
+    private boolean hasEntry(Key key, long sequence) throws IOException {
+        return page(key, sequence, 1).revisions().stream().anyMatch(found -> found.sequence() == sequence);
+    }
+
+    private HistoryPage page(Key key, long from, int size) throws IOException {
+        return db.snapshot().reversedHistory(tableOf(key), key.bytes(), from, size, PAGE_BYTES);
+    }
+
+    private static StoredVersion stored(Revision entry) throws IOException {
+        return new StoredVersion(
+                entry.sequence(),
+                entry.state() == Revision.State.DELETED,
+                entry.value(),
+                entry.erasureSequence(),
+                entry.expiresAt(),
+                entry.author(),
+                entry.time());
+    }
+
+    @Override
+    public Optional<Receipt> receipt(Key key, @Nullable Long sequence) {
+        if (sequence == null) {
+            return call(() -> Optional.ofNullable(db.receipt(tableOf(key), key.bytes())));
+        }
+        return call(() -> hasEntry(key, sequence) ? Optional.of(db.receipt(sequence)) : Optional.empty());
+    }
+
+    @Override
+    public void close() {
+        try {
+            db.close();
+        } catch (IOException e) {
+            throw failure(e);
+        }
+    }
+
+    private static TableName tableOf(Key key) {
+        return TableName.of(key.table());
+    }
+
+    private static <T> T call(Callable<T> call) {
+        try {
+            return call.call();
+        } catch (Exception e) {
+            throw failure(e);
+        }
+    }
+
+    private static RuntimeException failure(Exception cause) {
+        ErrorCode code = ErrorCode.of(cause);
+        if (code == ErrorCode.INTERNAL && cause instanceof IllegalStateException closed) {
+            return closed;
+        }
+        Reason reason = switch (code) {
+            case CONFLICT -> cause instanceof ConflictException ? Reason.CONFLICT : Reason.REFUSED;
+            case INVALID, UNAUTHORIZED, FORBIDDEN, NOT_FOUND, DUPLICATE_KEY, ERASED, TOO_LARGE -> Reason.REFUSED;
+            case OUTCOME_UNKNOWN -> Reason.OUTCOME_UNKNOWN;
+            case DEADLOCK, LOCKED, BUSY, READ_ONLY, UNAVAILABLE, NO_LEADER, DEADLINE, DISK_FULL, DAMAGED, INTERNAL ->
+                Reason.UNAVAILABLE;
+        };
+        return new LedgerException(reason, String.valueOf(cause.getMessage()), cause);
+    }
+}

@@ -1,0 +1,218 @@
+package io.blockdb.records;
+
+import io.blockdb.base.Author;
+import io.blockdb.base.TableName;
+import io.blockdb.client.Batch;
+import io.blockdb.client.BlockDbClient;
+import io.blockdb.client.BlockDbClientException;
+import io.blockdb.client.Key;
+import io.blockdb.client.LedgerConflictException;
+import io.blockdb.client.OutcomeUnknownException;
+import io.blockdb.client.Page;
+import io.blockdb.client.ProvedReceipt;
+import io.blockdb.client.RefusedException;
+import io.blockdb.client.Revision;
+import io.blockdb.client.StaleCheckpointException;
+import io.blockdb.client.Table;
+import io.blockdb.client.UnprovedException;
+import io.blockdb.client.trust.TrustedDatabase;
+import io.blockdb.client.wire.EntryCalls;
+import io.blockdb.client.wire.ProofCalls;
+import io.blockdb.db.TableInfo;
+import io.blockdb.proof.ProvedEntry;
+import io.blockdb.proof.Receipt;
+import io.blockdb.records.LedgerException.Reason;
+import io.blockdb.service.ErrorCode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** A server. If the client has verifier keys, a listing only says which receipts to fetch. */
+final class RemoteBackend implements Backend {
+    /** The list of tables is kept only briefly, because a restore can take a table away. */
+    private static final long TABLES_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** The statuses below 500 after which the same request may succeed. */
+    private static final Set<Integer> TEMPORARY = Set.of(408, 423, 429);
+
+    private final BlockDbClient client;
+    private final @Nullable TrustedDatabase trusted;
+    private volatile Tables tables = new Tables(Map.of(), 0);
+
+    private record Tables(Map<String, TableInfo> created, long listedNanos) {}
+
+    RemoteBackend(BlockDbClient client) {
+        this.client = client;
+        this.trusted = client.trustedDatabase();
+    }
+
+    @Override
+    public Optional<TableInfo> table(String name) {
+        Tables known = tables;
+        if (!known.created().containsKey(name) || System.nanoTime() - known.listedNanos() > TABLES_NANOS) {
+            Map<String, TableInfo> created = call(() -> client.call(EntryCalls.tables(null, false))).tables().stream()
+                    .map(table -> table.info())
+                    .filter(TableInfo::declared)
+                    .collect(Collectors.toMap(table -> table.name().toString(), table -> table));
+            known = new Tables(created, System.nanoTime());
+            tables = known;
+        }
+        return Optional.ofNullable(known.created().get(name));
+    }
+
+    @Override
+    public void create(Table table) {
+        call(() -> client.createTable(table));
+    }
+
+    @Override
+    public long write(List<Write> writes, Author author) {
+        Batch batch = new Batch();
+        writes.forEach(write -> add(batch, write));
+        if (author.hasEndUser()) {
+            batch.onBehalfOf(author.endUser(), null);
+        }
+        return call(() -> trusted == null
+                ? client.write(batch).sequence()
+                : client.verified().write(batch).entries().get(0).sequence());
+    }
+
+    private static void add(Batch batch, Write write) {
+        if (write.value() == null) {
+            batch.delete(write.key());
+        } else {
+            batch.put(write.key(), write.value());
+        }
+        if (Objects.equals(write.expected(), Version.ABSENT)) {
+            batch.expectAbsent(write.key());
+        } else if (write.expected() != null) {
+            batch.expect(write.key(), write.expected());
+        }
+    }
+
+    @Override
+    public Optional<Found> find(Key key) {
+        return call(() -> trusted == null
+                ? findUnverified(key)
+                : client.verified().get(key).first().map(found -> new Found(found.value())));
+    }
+
+    private Optional<Found> findUnverified(Key key) {
+        try {
+            return client.get(key).map(found -> new Found(found.value()));
+        } catch (RefusedException e) {
+            if (e.erasureSequence() < 0) {
+                throw e;
+            }
+            return Optional.of(new Found(null));
+        }
+    }
+
+    @Override
+    public Revisions history(Key key, int size, @Nullable String cursor) {
+        return call(() -> {
+            // This receipt also shows that the ledger continues the remembered checkpoint, and has this client's
+            // writes.
+            Optional<ProvedReceipt> newest = trusted != null && cursor == null ? client.receipt(key) : Optional.empty();
+            Page<Revision> page = client.historyPage(key, Revision.Order.NEWEST_FIRST, size, cursor);
+            List<Revision> listed = new ArrayList<>(page.items());
+            if (page.cursor() != null) {
+                listed.addAll(client.historyPage(key, Revision.Order.NEWEST_FIRST, 1, page.cursor())
+                        .items());
+            }
+            if (trusted != null) {
+                checkOrder(
+                        key,
+                        listed,
+                        newest.map(found -> found.entry().sequence()).orElse(-1L));
+            }
+            List<StoredVersion> all = listed.stream().map(this::stored).toList();
+            int end = page.items().size();
+            return new Revisions(all.subList(0, end), end < all.size() ? all.get(end) : null, page.cursor());
+        });
+    }
+
+    private static void checkOrder(Key key, List<Revision> listed, long newest) {
+        if ((listed.isEmpty() ? -1 : listed.get(0).sequence()) < newest) {
+            throw UnprovedException.of("the server's history of " + key + " lacks entry " + newest, "", null);
+        }
+        for (int i = 1; i < listed.size(); i++) {
+            if (listed.get(i).sequence() >= listed.get(i - 1).sequence()) {
+                throw UnprovedException.of("the server lists an entry of " + key + " twice, or out of order", "", null);
+            }
+        }
+    }
+
+    private StoredVersion stored(Revision listed) {
+        if (trusted == null) {
+            return new StoredVersion(
+                    listed.sequence(),
+                    listed.deletion(),
+                    listed.value(),
+                    listed.erasureSequence(),
+                    listed.expiresAt(),
+                    listed.author(),
+                    listed.time());
+        }
+        ProvedReceipt proved = client.receipt(listed.key(), listed.sequence())
+                .orElseThrow(() -> UnprovedException.of(
+                        "the server lists entry " + listed.sequence() + " of " + listed.key()
+                                + ", but has no receipt for it",
+                        "",
+                        null));
+        ProvedEntry entry = proved.entry();
+        long erasure = entry.value() == null && !entry.deletion() ? trusted.requireErasure(proved) : -1;
+        return new StoredVersion(
+                entry.sequence(),
+                entry.deletion(),
+                entry.value(),
+                erasure,
+                entry.expiresAt(),
+                entry.author(),
+                entry.time());
+    }
+
+    @Override
+    public Optional<Receipt> receipt(Key key, @Nullable Long sequence) {
+        TableName table = TableName.of(key.table());
+        return call(() -> trusted == null
+                ? client.call(
+                        ProofCalls.USUAL.receipt(table, key.bytes(), sequence).orEmpty(ErrorCode.NOT_FOUND))
+                : Optional.ofNullable(trusted.receipt(table, key.bytes(), sequence))
+                        .map(ProvedReceipt::receipt));
+    }
+
+    @Override
+    public void close() {
+        client.close();
+    }
+
+    private static <T> T call(Supplier<T> call) {
+        try {
+            return call.get();
+        } catch (BlockDbClientException e) {
+            throw new LedgerException(reasonOf(e), String.valueOf(e.getMessage()), e);
+        }
+    }
+
+    private static Reason reasonOf(BlockDbClientException failure) {
+        if (failure instanceof RefusedException refused
+                && refused.status() < 500
+                && !TEMPORARY.contains(refused.status())) {
+            return refused.isConditionFailed() ? Reason.CONFLICT : Reason.REFUSED;
+        }
+        if (failure instanceof UnprovedException
+                || failure instanceof StaleCheckpointException
+                || failure instanceof LedgerConflictException) {
+            return Reason.UNPROVED;
+        }
+        return failure instanceof OutcomeUnknownException ? Reason.OUTCOME_UNKNOWN : Reason.UNAVAILABLE;
+    }
+}

@@ -223,7 +223,7 @@ class MirrorTest {
                 "_author = ''",
                 "_expires = now()",
                 "_deleted = true",
-                "_erasure = 99, _value = NULL, _bytes = NULL",
+                "_erasure = 99",
                 "_value = '{\"n\":1.00}'",
                 "_bytes = ''")) {
             findings.put("UPDATE _t_entries SET " + change, "changed: table 't', key 'a'");
@@ -340,6 +340,49 @@ class MirrorTest {
         }
         says(0, "Copied 1", mirror("--once", "--rebuild"));
         assertEquals("new|2", query("TABLE mine"));
+    }
+
+    @Test
+    void aRebuildDoesNotRefillWhatARestoreHasBroughtBack() throws Exception {
+        long secret = put("secret", "{\"n\":1}");
+        stop();
+        Directories.copy(temp.resolve("db"), temp.resolve("restored"));
+        serve("db", Map.of());
+        long lost = put("reused", "{\"n\":2}");
+        client.erase(Key.of("t", "secret"), secret, "asked");
+        client.erase(Key.of("t", "reused"), lost, "asked");
+        says(0, "Copied 2", mirror("--once"));
+        // The marks outlast a rebuild that does not come to their rows.
+        stop();
+        serve("other", Map.of());
+        create("t");
+        says(0, "Copied 0", mirror("--once", "--rebuild"));
+        stop();
+        serve("restored", Map.of());
+        assertEquals(lost, put("reused", "{\"n\":3}"));
+        for (int round = 0; round < 2; round++) {
+            says(0, "They stay out of the copy", mirror("--once", "--rebuild"));
+            assertEquals("reused|3|f\nsecret|null|t", query("SELECT _key, n, _bytes IS NULL FROM t ORDER BY 1"));
+        }
+        says(1, "erased only in the copy: table 't', key 'secret'", mirror("--check"));
+        client.erase(Key.of("t", "secret"), secret, "again");
+        says(0, "Copied 0", mirror("--once"));
+        says(0, "✓", mirror("--check"));
+    }
+
+    @Test
+    void falseMarksOfErasureEndWithTheirRows() throws Exception {
+        Batch batch = new Batch();
+        IntStream.range(0, 2_500).forEach(i -> batch.put(Key.of("t", "k" + i), "1"));
+        client.write(batch);
+        says(0, "Copied", mirror("--once"));
+        query("UPDATE _t_entries SET _erasure = 9, _value = NULL, _bytes = NULL WHERE _key <> 'k7'");
+        says(0, "Copied", mirror("--once", "--rebuild"));
+        assertEquals("k7", query("SELECT _key FROM t WHERE _bytes IS NOT NULL"));
+        says(1, "delete its row from the copy, and run --rebuild", mirror("--check"));
+        query("DELETE FROM _t_entries WHERE _erasure = 9");
+        says(0, "Copied", mirror("--once", "--rebuild"));
+        says(0, "✓", mirror("--check"));
     }
 
     @Test

@@ -59,7 +59,7 @@ public final class MirrorCommand extends BaseCommand {
 
     @Option(
             names = "--rebuild",
-            description = "Empty the copy and fill it again. Your own views, indexes and grants stay.")
+            description = "Empty the copy and fill it again. Erasures and your own views, indexes and grants stay.")
     private boolean rebuild;
 
     @Option(

@@ -30,6 +30,7 @@ final class Mirror {
     private final LedgerServer server;
     private final SqlSession sql;
     private final MirrorCatalog catalog;
+    private final String schema;
     private final MirrorProgress progress;
     private final List<MirroredTable> tables = new ArrayList<>();
 
@@ -45,6 +46,7 @@ final class Mirror {
     Mirror(LedgerServer server, SqlSession sql, String schema, MirrorProgress progress) {
         this.server = server;
         this.sql = sql;
+        this.schema = schema;
         this.catalog = new MirrorCatalog(sql, schema);
         this.progress = progress;
     }
@@ -75,6 +77,7 @@ final class Mirror {
                 catalog.saveTable(table);
                 added.add(table);
             } else if (rebuild) {
+                new ErasedRows(sql, schema).save(table);
                 sql.execute(table.defineViews("CREATE OR REPLACE", table) + "; TRUNCATE " + table.entries());
             }
             tables.add(table);
@@ -93,7 +96,7 @@ final class Mirror {
 
     /** Brings new tables to the position of the others. */
     private void backfill(List<MirroredTable> added, MirrorPosition position) throws IOException, SQLException {
-        RowWriter rows = new RowWriter(sql, added, progress::warning);
+        RowWriter rows = new RowWriter(sql, added, new ErasedRows(sql, schema), progress::warning);
         try (MirrorFeed feed = new MirrorFeed(server, added, null, progress)) {
             feed.replay(position, (ledger, entry, before) -> {
                 if (before) {
@@ -112,7 +115,7 @@ final class Mirror {
      * @param committed runs after each commit
      */
     void follow(MirrorFeed feed, boolean once, Runnable committed) throws IOException, SQLException {
-        RowWriter rows = new RowWriter(sql, tables, progress::warning);
+        RowWriter rows = new RowWriter(sql, tables, new ErasedRows(sql, schema), progress::warning);
         long committedAt = System.nanoTime();
         WatchedEntry uncommitted = null;
         for (boolean caughtUp = false; !(once && caughtUp); ) {

@@ -53,7 +53,8 @@ final class MirrorCheck implements Report {
                     WHEN (c._key, c._time, c._author, c._expires, c._deleted)
                         IS DISTINCT FROM (l._key, l._time, l._author, l._expires, l._deleted) THEN 'changed'
                     WHEN c._erasure IS NULL AND l._erasure >= (?::bigint[])[array_position(?::text[], l._ledger)] THEN 'erased'
-                    WHEN (c._erasure, c._value::text, c._bytes)
+                    WHEN c._erasure IS NOT NULL AND c._bytes IS NULL AND l._bytes IS NOT NULL THEN 'erased only in the copy'
+                WHEN (c._erasure, c._value::text, c._bytes)
                         IS DISTINCT FROM (l._erasure, l._value::text, l._bytes) THEN 'changed' END AS verdict
                 FROM %1$s c FULL JOIN %2$s l USING (_ledger, _sequence)
                 UNION ALL
@@ -73,6 +74,7 @@ final class MirrorCheck implements Report {
     private long newer;
     private long pendingErasures;
     private boolean redefined;
+    private boolean erasedOnlyInCopy;
     private long oldestNewer = Long.MAX_VALUE;
 
     MirrorCheck(SqlSession sql) {
@@ -101,7 +103,7 @@ final class MirrorCheck implements Report {
             }
         }
         List<MirroredTable> tables = List.copyOf(copies.keySet());
-        RowWriter writer = new RowWriter(sql, tables, warnedByTheMirror -> {});
+        RowWriter writer = new RowWriter(sql, tables, null, warnedByTheMirror -> {});
         Map<TableName, ColumnCheck> columns = new HashMap<>();
         names.forEach(name -> columns.put(name, new ColumnCheck()));
         List<String> ledgers;
@@ -189,6 +191,7 @@ final class MirrorCheck implements Report {
                                 row.get(1),
                                 row.get(2),
                                 ledgers.size() > 1 ? ", ledger " + row.get(3) : "")));
+        erasedOnlyInCopy |= found.stream().anyMatch(row -> row.get(0).equals("erased only in the copy"));
         unlisted += Math.max(0, different - ROWS_LISTED);
         pendingErasures += erased;
         if (erased > 0) {
@@ -223,7 +226,8 @@ final class MirrorCheck implements Report {
             return "✗ The copy differs from the ledger in " + CountFormat.format(findings.size() + unlisted, "place")
                     + (redefined
                             ? ". Undo the changed definitions, or mirror into another --schema"
-                            : ". --rebuild copies everything again");
+                            : ". --rebuild copies everything again"
+                                    + (erasedOnlyInCopy ? ", except erased values" : ""));
         }
     }
 
@@ -232,6 +236,10 @@ final class MirrorCheck implements Report {
         List<String> lines = new ArrayList<>(findings);
         if (unlisted > 0) {
             lines.add("and " + CountFormat.format(unlisted) + " more");
+        }
+        if (erasedOnlyInCopy) {
+            lines.add("If a restore has brought erased values back, erase them in BlockDB again."
+                    + " If a value was never erased, delete its row from the copy, and run --rebuild");
         }
         if (newer > 0) {
             lines.add("The copy is behind: it lacks " + MirrorProgress.entries(newer) + ", written from "

@@ -103,7 +103,7 @@ final class MirrorFeed implements AutoCloseable {
                         "the ledger at " + server.hostAndPort() + " does not have the position of the copy, " + first
                                 + ". It is another ledger, or was restored from an older backup, or the position was changed."
                                 + " Check --url. --rebuild discards the copy's rows, also those that the ledger has lost."
-                                + " After a restore, first repeat the lost erasures, or it copies their values again",
+                                + " Rows that the copy has marked as erased stay erased",
                         e);
             }
             if (code == ErrorCode.INVALID) {

@@ -13,10 +13,12 @@ import java.nio.charset.StandardCharsets;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -45,10 +47,14 @@ final class RowWriter {
     private final Map<TableName, MirroredTable> tables = new HashMap<>();
     private final Map<MirroredTable, ByteArrayOutputStream> buffers = new HashMap<>();
     private final List<PendingErasure> erasures = new ArrayList<>();
+    private final @Nullable ErasedRows marked;
+    private final Set<MirroredTable> warned = new HashSet<>();
     private int buffered;
 
-    RowWriter(SqlSession sql, List<MirroredTable> tables, Consumer<String> warnings) {
+    /** @param marked the rows that must stay erased; null to write what the ledger has */
+    RowWriter(SqlSession sql, List<MirroredTable> tables, @Nullable ErasedRows marked, Consumer<String> warnings) {
         this.sql = sql;
+        this.marked = marked;
         this.warnings = warnings;
         tables.forEach(table -> this.tables.put(table.name(), table));
     }
@@ -62,20 +68,22 @@ final class RowWriter {
             buffered += ERASURE_BYTES;
         } else {
             MirroredTable table = Objects.requireNonNull(tables.get(entry.table()));
-            byte[] value = entry.value();
+            String key = key(entry.key());
+            Long erasure = erasureOf(table, ledger, watched, key);
+            byte[] value = erasure == null ? entry.value() : null;
             JsonbValue json = value == null ? null : JsonbValue.of(value);
             fields = json == null ? fields : json.fields();
             fields.forEach(field -> table.add(field, warnings));
             append(
                     table,
-                    key(entry.key()).getBytes(UTF_8),
+                    key.getBytes(UTF_8),
                     bigint(entry.sequence()),
                     ledger.getBytes(UTF_8),
                     bigint(watched.timestamp() - EPOCH_MICROS),
                     watched.author().isEmpty() ? null : watched.author().getBytes(UTF_8),
                     entry.expiresAt() == 0 ? null : bigint(entry.expiresAt() - EPOCH_MICROS),
                     new byte[] {(byte) (entry.state() == Revision.State.DELETED ? 1 : 0)},
-                    entry.state() == Revision.State.ERASED ? bigint(entry.erasureSequence()) : null,
+                    erasure == null ? null : bigint(erasure),
                     json == null ? null : (JSONB_VERSION + json.json()).getBytes(UTF_8),
                     value);
         }
@@ -83,6 +91,23 @@ final class RowWriter {
             flush();
         }
         return fields;
+    }
+
+    /** The sequence of the erasure of an entry, by the ledger or else by the copy. Null if neither knows one. */
+    private @Nullable Long erasureOf(MirroredTable table, String ledger, WatchedEntry watched, String key)
+            throws SQLException {
+        Revision entry = watched.entry().revision();
+        Long mark = marked == null ? null : marked.take(table, ledger, entry.sequence(), watched.timestamp(), key);
+        if (entry.state() == Revision.State.ERASED) {
+            return entry.erasureSequence();
+        } else if (entry.value() == null) {
+            return null;
+        }
+        if (mark != null && warned.add(table)) {
+            warnings.accept("table '" + table.name() + "': the ledger has values that the copy had marked as erased."
+                    + " They stay out of the copy. --check lists them, so that you can erase them again");
+        }
+        return mark;
     }
 
     /** A text that no other key has. Only a key that is not shown as it is begins with {@code \x}. */
@@ -137,6 +162,9 @@ final class RowWriter {
                         erasures.stream().mapToLong(PendingErasure::erased).toArray(),
                         erasures.stream().mapToLong(PendingErasure::sequence).toArray());
             }
+        }
+        if (marked != null) {
+            marked.deleteTaken();
         }
         buffers.clear();
         erasures.clear();

@@ -3,7 +3,9 @@ package io.blockdb.cli;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import io.blockdb.client.Key;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
@@ -121,6 +123,52 @@ class FollowColumnsTest extends FollowFixture {
                 records(client, "public.users").get("1"));
         query("ALTER TABLE users ADD api_key text");
         says(0, "the new columns [api_key]", follow("--once"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"--exclude public.t.k", "--columns public.t.id,v,k"})
+    void aNewSecretWaitsForTheOperator(String decision) throws Exception {
+        Path metrics = temp.resolve("follow.prom");
+        once("-t t");
+        query("ALTER TABLE t ADD api_key text; UPDATE t SET api_key = 'HIDDEN', v = 'VISIBLE'");
+        says(0, "[api_key] of public.t may hold secrets, and are left out", follow("--once -t t"));
+        query("ALTER TABLE t RENAME api_key TO k; UPDATE t SET v = 'later'");
+        once("--metrics-file " + metrics);
+        has("waiting_tables{follower=\"postgres\"} 1", Files.readString(metrics));
+        says(1, decision, follow("--status"));
+        says(0, "Waiting: public.t", follow("--check"));
+        assertLedger("VISIBLE", true);
+        assertLedger("HIDDEN", false);
+        once(decision);
+        says(1, "\"waiting\":[]", follow("--status -o json"));
+        assertLedger("HIDDEN", decision.startsWith("--columns"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "ALTER TABLE t DROP token",
+                "DROP TABLE t",
+                "ALTER TABLE t DROP v",
+                "DROP TABLE t; CREATE TABLE t AS SELECT 1 id, '' token, 'HIDDEN' secret; ALTER TABLE t ADD PRIMARY KEY (id)"
+            })
+    void aNewSecretStaysOutWhateverFollowsInTheBacklog(String migration) throws Exception {
+        once("-t t");
+        query("ALTER TABLE t ADD token text; INSERT INTO t VALUES (4, 'd', 'HIDDEN')");
+        query(migration);
+        says(0, "and are left out", follow("--once"));
+        has("\"id\":4", history(client, "public.t", "4"));
+        assertLedger("HIDDEN", false);
+    }
+
+    @Test
+    void aFollowerOfAnEarlierReleaseOnlyWarnsOfANewSecret() throws Exception {
+        once("-t t");
+        Key source = Key.of("postgres_position", "source");
+        client.put(source, client.get(source).orElseThrow().text().replaceFirst(",\"options\":\\[.*?]", ""));
+        query("ALTER TABLE t ADD token text DEFAULT 'VISIBLE'");
+        says(0, "may hold secrets, and go into the ledger", follow("--once -t t"));
+        assertLedger("VISIBLE", true);
     }
 
     @Test

@@ -153,7 +153,25 @@ class FollowNewDatabaseTest extends FollowFixture {
     void withoutRecordsTheFollowerBeginsAnew() throws Exception {
         sync("t");
         says(0, "Removed the slot", follow("--remove"));
-        has("neither the excluded columns nor the erased rows", move("--definitions", "--no-records"));
+        has("does not know the erased rows", move("--definitions", "--no-records"));
         sync("t");
+    }
+
+    @Test
+    void withoutRecordsTheExclusionsStay() throws Exception {
+        query("ALTER TABLE t DROP v, ADD illness text DEFAULT 'HIDDEN', ADD n int");
+        says(0, "Recorded", follow("--once -t t --exclude t.illness"));
+        for (String options : List.of("-t t", "--schema public")) {
+            says(0, "Removed the slot", follow("--remove"));
+            move("--definitions", "--no-records");
+            says(0, "Recorded 3", follow("--once " + options));
+            assertEquals(List.of("{\"id\":1,\"n\":null}"), history(client, "public.t", "1"));
+        }
+        move("--definitions", "--no-records");
+        says(1, "this ledger has never read it", follow("--once -t t"));
+        query("ALTER TABLE t RENAME TO u");
+        says(2, "public.u may be the former public.t", follow("--once --repair -t u"));
+        says(0, "Recorded 3", follow("--once --repair -t u --exclude u.illness"));
+        assertFalse(cli.run("export").out().contains("HIDDEN"));
     }
 }

@@ -1,6 +1,7 @@
 package io.blockdb.cli;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.access.Grant;
@@ -28,6 +29,74 @@ class FollowOperationTest extends FollowFixture {
 
     private static final String LEFT_BEHIND =
             "SELECT slot_name FROM pg_replication_slots UNION ALL SELECT pubname FROM pg_publication";
+
+    /** Runs all statements and commands that a refusal prints. */
+    private void mendAll(CliHarness.Result refusal) throws SQLException {
+        assertEquals(2, refusal.exit(), refusal.err());
+        for (String line : refusal.err().lines().toList()) {
+            if (line.startsWith("  blockdb-cli ")) {
+                says(0, "", cli.run(line.replace("  blockdb-cli ", "").split(" ")));
+            } else if (line.startsWith("  ")) {
+                query(line);
+            }
+        }
+    }
+
+    @Test
+    void oneRunNamesAllPrerequisites() throws Exception {
+        query("""
+                CREATE USER petclinic PASSWORD 'pw'; ALTER TABLE t ENABLE ROW LEVEL SECURITY;
+                CREATE UNLOGGED TABLE vet_specialties (vet int NOT NULL, "Specialty" int NOT NULL, UNIQUE (vet, "Specialty"));
+                CREATE TABLE tags (a int, "B" int, UNIQUE ("B", a)); CREATE UNIQUE INDEX ON tags (a) WHERE a > 5;
+                INSERT INTO vet_specialties VALUES (1, 2); INSERT INTO tags VALUES (1, 2)""");
+        for (String setting : List.of("wal_level = minimal", "max_wal_senders = 0", "max_replication_slots = 0")) {
+            query("ALTER SYSTEM SET " + setting);
+        }
+        restart();
+        String[] start = {
+            "follow",
+            "postgresql://petclinic:pw@127.0.0.1:" + postgres.port() + "/postgres",
+            "--schema",
+            "public",
+            "--once"
+        };
+        CliHarness.Result refusal = cli.run(start);
+        assertEquals("", query(LEFT_BEHIND));
+        has("vet_specialties REPLICA IDENTITY USING INDEX", refusal.err());
+        query("CREATE ROLE rds_replication");
+        says(2, "GRANT rds_replication TO petclinic;", cli.run(start));
+        query("DROP ROLE rds_replication");
+        mendAll(refusal);
+        restart();
+        says(0, "Recorded 5", cli.run(start));
+        query("DELETE FROM vet_specialties");
+        says(0, "Recorded 1", cli.run(start));
+        has("2/1=", records(client, "public.tags"));
+        query("ALTER SYSTEM RESET ALL");
+        restart();
+    }
+
+    private void restart() throws Exception {
+        postgres.stop();
+        postgres.start();
+        reconnect();
+    }
+
+    @Test
+    void provedHoldsForPresentAndFutureTables() throws Exception {
+        says(0, "Recorded", follow("--once --schema public"));
+        says(0, "Recorded", follow("--once --proved"));
+        assertTrue(isProved("public.t"));
+        says(0, "", cli.run("table", "alter", "public.t", "--proved", "off"));
+        query("CREATE TABLE u (id int PRIMARY KEY)");
+        says(0, "Recorded", follow("--once"));
+        assertTrue(isProved("public.u"));
+        assertFalse(isProved("public.t"));
+    }
+
+    private boolean isProved(String table) {
+        return cli.run("table", "list", "-o", "json").out().matches("(?s).*\"" + table + "\"[^}]*\"proved\": ?true.*");
+    }
 
     /** Runs the last statement that a refusal prints. */
     private void mend(String problem, CliHarness.Result refusal) throws SQLException {
@@ -115,18 +184,16 @@ class FollowOperationTest extends FollowFixture {
                 "CREATE USER bob PASSWORD 'pw'; GRANT USAGE ON SCHEMA public TO bob; ALTER TABLE t ENABLE ROW LEVEL SECURITY");
         Function<String, CliHarness.Result> asBob = mode -> cli.set("BLOCKDB_TOKEN", tokens.get(0))
                 .set("PGPASSWORD", "pw")
-                .run("follow", "postgresql://bob@127.0.0.1:" + postgres.port() + "/postgres", "-t", "t", mode);
-        mend("may not read PostgreSQL's log", asBob.apply("--once"));
-        mend("may not read public.t", asBob.apply("--once"));
-        mend("row security", asBob.apply("--once"));
-        for (String command : asBob.apply("--once").err().lines().skip(1).toList()) {
-            says(
-                    0,
-                    "",
-                    cli.set("BLOCKDB_TOKEN", tokens.get(1))
-                            .run(command.replace("  blockdb-cli ", "").split(" ")));
-        }
-        mend("cannot change the publication", asBob.apply("--once"));
+                .run(
+                        "follow",
+                        "postgresql://bob@127.0.0.1:" + postgres.port() + "/postgres",
+                        "-t",
+                        "t",
+                        "--proved",
+                        mode);
+        CliHarness.Result refusal = asBob.apply("--once");
+        cli.set("BLOCKDB_TOKEN", tokens.get(1));
+        mendAll(refusal);
         says(0, "Recorded 3", asBob.apply("--once"));
         query("DELETE FROM t WHERE id = 1; UPDATE t SET v = " + LONG);
         query("UPDATE t SET v = v || '!'");

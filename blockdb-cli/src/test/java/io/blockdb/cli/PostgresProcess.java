@@ -55,6 +55,7 @@ public final class PostgresProcess implements AutoCloseable {
                         ? "initdb -D data -U ann -E UTF8 --no-locale --no-sync -A scram-sha-256 --pwfile password"
                         : "pg_basebackup -D data -R -C -S standby -c fast --no-sync -d " + primary.url());
         assertEquals(0, init.waitFor(), log());
+        Files.writeString(folder.resolve("data/postgresql.conf"), "wal_level = logical\n", StandardOpenOption.APPEND);
         if (primary != null
                 && Integer.parseInt(Files.readString(folder.resolve("data/PG_VERSION"))
                                 .strip())
@@ -83,7 +84,7 @@ public final class PostgresProcess implements AutoCloseable {
 
     void start() throws Exception {
         process = launch("postgres -D data -h 127.0.0.1 -p " + port
-                + " -c unix_socket_directories= -c wal_level=logical -c dynamic_shared_memory_type=mmap");
+                + " -c unix_socket_directories= -c dynamic_shared_memory_type=mmap");
         while (!log().contains("ready to accept")) {
             assertFalse(process.waitFor(20, TimeUnit.MILLISECONDS), log());
         }

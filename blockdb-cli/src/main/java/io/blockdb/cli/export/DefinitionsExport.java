@@ -89,9 +89,11 @@ final class DefinitionsExport {
         Map<TableName, byte[]> placeholders = new HashMap<>();
         FollowedTables.all(snapshot).forEach(table -> placeholders.put(table, FollowedTables.erasedRow()));
         if (!withRecords && definitions.tables().stream().anyMatch(table -> placeholders.containsKey(table.name()))) {
-            messages.warning(
-                    "without the records, 'follow' begins anew in the new database. It then knows neither the"
-                            + " excluded columns nor the erased rows, and would record them. docs/new-database.md says what to do");
+            messages.warning("without the records, 'follow' begins anew in the new database. It then "
+                    + (only == null
+                            ? "keeps the excluded columns, but does not know"
+                            : "knows neither the excluded columns nor")
+                    + " the erased rows, and would record those. docs/new-database.md says what to do");
         }
         Map<TableName, Predicate<Entry>> earlier = new HashMap<>();
         write(Mark.EARLIER_RECORDS, out);
@@ -109,6 +111,11 @@ final class DefinitionsExport {
                     table.name(),
                     earlier.getOrDefault(table.name(), entry -> false).negate(),
                     placeholders.get(table.name()));
+        }
+        if (!withRecords) {
+            for (Definitions.Table table : definitions.tables()) {
+                exporter.records(table.name(), FollowedTables.recordsToKeep(snapshot, table.name()));
+            }
         }
         out.write((DefinitionsInput.lastLine(exporter.rows()) + "\n").getBytes(UTF_8));
         return definitions;

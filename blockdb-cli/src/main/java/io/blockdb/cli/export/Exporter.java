@@ -1,5 +1,7 @@
 package io.blockdb.cli.export;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.blockdb.base.TableName;
 import io.blockdb.cli.backend.LiveEntryScan;
 import io.blockdb.cli.output.ProgressBar;
@@ -16,6 +18,7 @@ import io.blockdb.service.StoreScan;
 import io.blockdb.text.CountFormat;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -96,6 +99,13 @@ public final class Exporter {
                     write(name, revision.key(), value == null ? placeholder : value, revision.expiresAt());
                 }
             }
+        }
+    }
+
+    /** Writes records that the caller has made. */
+    void records(TableName table, Map<String, byte[]> records) throws IOException {
+        for (Map.Entry<String, byte[]> record : records.entrySet()) {
+            write(ExportRowWriter.utf8(table), record.getKey().getBytes(UTF_8), record.getValue(), 0);
         }
     }
 

@@ -148,7 +148,7 @@ public final class FollowCommand extends SentenceCommand {
             }
             return ExitCode.DONE;
         } catch (FollowException e) {
-            print(e);
+            e.each().forEach(this::print);
             return e.isRefusal() ? ExitCode.USAGE : ExitCode.NO;
         } catch (CancellationException interrupted) {
             throw new Cancellation.CancelledException();
@@ -240,11 +240,6 @@ public final class FollowCommand extends SentenceCommand {
         messages().error(failure.getMessage() + (failure.statements().isEmpty() ? "" : ":"));
         for (String statement : failure.statements()) {
             messages().line("  " + Text.printable(statement));
-        }
-        for (Throwable other : failure.getSuppressed()) {
-            if (other instanceof FollowException further) {
-                print(further);
-            }
         }
     }
 

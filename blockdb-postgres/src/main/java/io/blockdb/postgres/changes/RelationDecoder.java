@@ -168,6 +168,13 @@ final class RelationDecoder {
             watcher.doubt(name, Doubt.Cause.MIGRATION);
         }
         SourceTable found = watcher.found(name);
+        watcher.leaveOutUnseenSecrets(
+                name,
+                columns.stream()
+                        .map(RowFormat.Column::name)
+                        .filter(column -> !key.contains(column))
+                        .toList());
+        state = store.state().table(name);
         ColumnFilter filter = state.choice()
                 .forLog(
                         stamp.numberedColumns(),

@@ -2,6 +2,10 @@ package io.blockdb.postgres.changes;
 
 import io.blockdb.base.TableName;
 import io.blockdb.base.TimeText;
+import io.blockdb.postgres.columns.ColumnChoice;
+import io.blockdb.postgres.columns.FollowOption;
+import io.blockdb.postgres.columns.SecretNames;
+import io.blockdb.postgres.columns.SourceColumn;
 import io.blockdb.postgres.progress.FollowProgress;
 import io.blockdb.postgres.records.Doubt;
 import io.blockdb.postgres.records.FollowState;
@@ -18,7 +22,6 @@ import io.blockdb.postgres.source.SourceTable;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -103,6 +106,10 @@ public final class StampWatcher {
         state.doubted().forEach(name -> doubts.putIfAbsent(name, new Freshness(null)));
         read(followed);
         followed.forEach(this::warnOfOutdatedList);
+        followed.stream()
+                .map(name -> store.state().table(name).openDecision())
+                .filter(Objects::nonNull)
+                .forEach(progress::warnOnce);
     }
 
     /** Migrations can cause this, and so could a restore under release 0.4.0. The state does not tell which it was. */
@@ -219,21 +226,52 @@ public final class StampWatcher {
             progress.note(
                     known.sourceName() + " is now called " + found.name() + ". Its records stay in '" + name + "'");
         }
-        warnOfNewSecrets(known, found);
+        ColumnChoice choice = store.state().has(FollowOption.NEW_SECRETS_WAIT)
+                ? known.cautiousChoiceFor(found)
+                : known.choiceFor(found);
+        warnOfNewSecrets(known.with(choice), found);
         progress.warnOfLostColumns(known, found, known.choiceFor(found), Set.of());
         if (known.stamp().isContinuedBy(found.stamp())) {
-            record(name, known.seenAs(found), details);
+            record(name, known.seenAs(found).with(choice), details);
         } else {
             doubts.put(name, new Freshness(doubts.get(name)));
-            record(name, known.doubted(Doubt.Cause.MIGRATION, since(name)).seenAs(found), details);
+            record(
+                    name,
+                    known.doubted(Doubt.Cause.MIGRATION, since(name))
+                            .seenAs(found)
+                            .with(choice),
+                    details);
         }
     }
 
-    /** A migration stops nothing, so a new column with such a name can only be reported. */
+    /**
+     * Leaves out the secrets that only the log has. A column may be added and dropped again between two readings.
+     *
+     * @param columns those of the next rows, without the key
+     */
+    void leaveOutUnseenSecrets(TableName name, List<String> columns) throws IOException {
+        TableState known = store.state().table(name);
+        if (!store.state().has(FollowOption.NEW_SECRETS_WAIT) || !known.choice().takesNewColumns()) {
+            return;
+        }
+        Doubt doubt = known.doubt();
+        List<String> secrets = columns.stream()
+                .filter(column -> !known.stamp().hasColumn(column) && SecretNames.suggestsSecret(column))
+                .filter(column -> doubt == null || !doubt.before().hasColumn(column))
+                .filter(column -> !known.choice().excluded().names().contains(column))
+                .toList();
+        if (!secrets.isEmpty()) {
+            List<SourceColumn> unnumbered = secrets.stream()
+                    .map(column -> new SourceColumn(SourceColumn.NO_NUMBER, column))
+                    .toList();
+            store.store(store.state().with(name, known.with(known.choice().awaitingDecision(secrets, unnumbered))));
+            progress.warnOnce("the former columns " + secrets + " of " + known.sourceName()
+                    + " may hold secrets, and are left out");
+        }
+    }
+
     private void warnOfNewSecrets(TableState known, SourceTable found) {
-        List<String> secrets =
-                new ArrayList<>(found.suspiciousColumns(known.seenAs(found).choice()));
-        known.stamp().columns().forEach(column -> secrets.remove(column.name()));
+        List<String> secrets = known.newSecretsIn(found);
         if (!secrets.isEmpty()) {
             progress.warnOnce(
                     "the new columns " + secrets + " of " + found.name() + " may hold secrets, and go into the"

@@ -26,7 +26,12 @@ public final class ColumnBinding {
         this.before = before;
         this.after = after;
         bound = new ColumnChoice(
-                former.revision(), bind(former.excluded()), bind(former.listed()), former.secretId(), Set.of());
+                former.revision(),
+                bind(former.excluded()),
+                bind(former.listed()),
+                former.secretId(),
+                Set.of(),
+                bind(former.undecided()));
     }
 
     private Columns bind(Columns chosen) {

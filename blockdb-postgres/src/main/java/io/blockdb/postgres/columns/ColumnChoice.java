@@ -26,16 +26,22 @@ import org.jspecify.annotations.Nullable;
  * catches a column that is dropped and added again. Numbers hold only within one table: {@link ColumnBinding} carries a choice
  * over to a restored or rebuilt one.
  *
- * @param revision rises whenever an operator changes the choice
+ * @param revision rises whenever the choice changes
  * @param excluded the columns that are left out
  * @param listed the columns of {@code --columns}. If it has names, all other columns are left out too
  * @param secretId identifies the secret that hashes the keys; empty if they are plain
  * @param settledNumbers the columns at some time before every change that the follower has yet to read
+ * @param undecided those of the excluded columns that the follower has left out by itself, until an operator chooses
  */
 public record ColumnChoice(
-        long revision, Columns excluded, Columns listed, String secretId, Set<Integer> settledNumbers) {
+        long revision,
+        Columns excluded,
+        Columns listed,
+        String secretId,
+        Set<Integer> settledNumbers,
+        Columns undecided) {
 
-    public static final ColumnChoice ALL = new ColumnChoice(0, Columns.NONE, Columns.NONE, "", Set.of());
+    public static final ColumnChoice ALL = new ColumnChoice(0, Columns.NONE, Columns.NONE, "", Set.of(), Columns.NONE);
 
     /** Some columns, by name and by number. */
     public record Columns(Set<String> names, Set<Integer> numbers) {
@@ -73,7 +79,7 @@ public record ColumnChoice(
         }
     }
 
-    /** Whether no operator has chosen anything. */
+    /** Whether nothing was ever left out. */
     public boolean isAll() {
         return revision == 0;
     }
@@ -82,7 +88,7 @@ public record ColumnChoice(
         return !secretId.isEmpty();
     }
 
-    /** Whether both have the same decisions of the operator. If not, the records must be compared. */
+    /** Whether both have the same decisions. If not, the records must be compared. */
     public boolean hidesSameAs(ColumnChoice other) {
         return revision == other.revision;
     }
@@ -104,17 +110,19 @@ public record ColumnChoice(
                 excluded.plus(columns, column -> excluded.has(column.number(), column.name())),
                 found,
                 secretId,
-                settledNumbers);
+                settledNumbers,
+                undecided.plus(columns, this::isUndecided));
     }
 
     /** Says that no change is left to read from before the table had these columns. */
     public ColumnChoice settled(List<SourceColumn> columns) {
-        return isAll() ? this : new ColumnChoice(revision, excluded, listed, secretId, numbers(columns));
+        return isAll() ? this : new ColumnChoice(revision, excluded, listed, secretId, numbers(columns), undecided);
     }
 
     /** Forgets the numbers that the table has not given out yet. They would apply to whichever columns are added next. */
     public ColumnChoice upTo(int lastNumber) {
-        return new ColumnChoice(revision, excluded.upTo(lastNumber), listed.upTo(lastNumber), secretId, settledNumbers);
+        return new ColumnChoice(
+                revision, excluded.upTo(lastNumber), listed.upTo(lastNumber), secretId, settledNumbers, undecided);
     }
 
     /** Says how the recorded columns differ from the list by more than renames; null if they do not. */
@@ -143,7 +151,32 @@ public record ColumnChoice(
         Columns more = excluded.plus(columns, column -> names.contains(column.name()));
         return excluded.names().containsAll(names)
                 ? this
-                : new ColumnChoice(revision + 1, more, listed, secretId, settledNumbers);
+                : new ColumnChoice(revision + 1, more, listed, secretId, settledNumbers, undecided);
+    }
+
+    /** Leaves out the columns with these names until an operator chooses. */
+    public ColumnChoice awaitingDecision(Collection<String> names, List<SourceColumn> columns) {
+        return excluding(names, columns)
+                .withUndecided(undecided.plus(columns, column -> names.contains(column.name())));
+    }
+
+    /** Says that an operator wants these columns left out. No record changes by that, so the revision stays. */
+    ColumnChoice confirming(Collection<String> names, List<SourceColumn> columns) {
+        return withUndecided(undecided.minus(
+                columns.stream().filter(column -> names.contains(column.name())).toList()));
+    }
+
+    private ColumnChoice withUndecided(Columns columns) {
+        return new ColumnChoice(revision, excluded, listed, secretId, settledNumbers, columns);
+    }
+
+    public boolean isUndecided(SourceColumn column) {
+        return undecided.has(column.number(), column.name()) && hides(column);
+    }
+
+    /** Whether a future column goes into the ledger. */
+    public boolean takesNewColumns() {
+        return listed.names().isEmpty();
     }
 
     /** Leaves out all but these columns. Only a name that is new in the list ends an exclusion. */
@@ -161,11 +194,12 @@ public record ColumnChoice(
                 excluded.minus(added).plus(columns, column -> !names.contains(column.name())),
                 Columns.NONE.plus(columns, column -> names.contains(column.name())),
                 secretId,
-                settledNumbers);
+                settledNumbers,
+                Columns.NONE);
     }
 
     ColumnChoice hashing(HashSecret secret) {
-        return new ColumnChoice(revision + 1, excluded, listed, secret.id(), settledNumbers);
+        return new ColumnChoice(revision + 1, excluded, listed, secret.id(), settledNumbers, undecided);
     }
 
     /**
@@ -258,6 +292,7 @@ public record ColumnChoice(
                     write(json, "listed", listed);
                     json.writeStringField("secret_id", secretId);
                     write(json, "settled", settledNumbers);
+                    write(json, "undecided", undecided);
                 }),
                 UTF_8);
     }
@@ -282,7 +317,8 @@ public record ColumnChoice(
                 parseColumns(json, "excluded"),
                 parseColumns(json, "listed"),
                 json.text("secret_id"),
-                parseNumbers(json, "settled"));
+                parseNumbers(json, "settled"),
+                json.has("undecided") ? parseColumns(json, "undecided") : Columns.NONE);
     }
 
     private static Columns parseColumns(ResponseFields json, String field) throws IOException {

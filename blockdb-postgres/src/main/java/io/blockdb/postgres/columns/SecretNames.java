@@ -37,7 +37,7 @@ public final class SecretNames {
                 .toList();
     }
 
-    private static boolean suggestsSecret(String name) {
+    public static boolean suggestsSecret(String name) {
         return COLUMN.matcher(words(name)).matches()
                 && !ABOUT.matcher(words(name)).matches();
     }

@@ -68,7 +68,7 @@ public record Selection(
         Set<String> without = new TreeSet<>(excluded.getOrDefault(table, Set.of()));
         without.removeAll(choice.excluded().names());
         requireColumns("--exclude", table, without, columns);
-        choice = choice.excluding(without, columns);
+        choice = choice.excluding(without, columns).confirming(excluded.getOrDefault(table, Set.of()), columns);
         if (hashed.contains(table) && !choice.hashesKeys()) {
             if (secret == HashSecret.NONE) {
                 throw new UsageException("--hash-key needs --secret-file FILE. " + HashSecret.HOW_TO_CREATE);

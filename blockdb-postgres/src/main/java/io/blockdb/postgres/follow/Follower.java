@@ -13,6 +13,7 @@ import io.blockdb.postgres.progress.FollowProgress;
 import io.blockdb.postgres.records.Position;
 import io.blockdb.postgres.rows.ChangeStream;
 import io.blockdb.postgres.setup.FollowSetup;
+import io.blockdb.postgres.setup.Prerequisites;
 import io.blockdb.postgres.setup.TableAdmission;
 import io.blockdb.postgres.source.FollowException;
 import io.blockdb.postgres.source.FollowerName;
@@ -80,7 +81,12 @@ public final class Follower {
                         once,
                         "another follower has the name '" + source.name().text() + "'");
                 progress.watchSlot(source);
-                follow(source, new LedgerWriter(server, source.name(), progress));
+                LedgerWriter writer = new LedgerWriter(server, source.name(), progress);
+                try {
+                    follow(source, writer);
+                } catch (FollowException e) {
+                    throw started || !e.isRefusal() ? e : new Prerequisites(source, server, writer, selection).addTo(e);
+                }
                 return;
             } catch (SQLException e) {
                 // After a failure of slot, publication or table, the next set-up names the cause.
@@ -224,8 +230,7 @@ public final class Follower {
         watcher.gaps().forEach(gap -> progress.warn(gap));
         List<FollowException> halts = comparisons.halts();
         if (!halts.isEmpty()) {
-            halts.stream().skip(1).forEach(halts.get(0)::addSuppressed);
-            throw halts.get(0);
+            throw FollowException.all(halts);
         }
     }
 

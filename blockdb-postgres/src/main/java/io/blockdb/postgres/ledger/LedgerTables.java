@@ -1,6 +1,7 @@
 package io.blockdb.postgres.ledger;
 
 import io.blockdb.base.TableName;
+import io.blockdb.client.wire.AdminCalls;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.Operation;
 import io.blockdb.db.TablePolicy;
@@ -50,6 +51,22 @@ public record LedgerTables(LedgerServer server, FollowerName name) {
             }
         }
         requireNone(refused);
+    }
+
+    /** Throws as {@link #prepare} would, but changes nothing. */
+    public void requirePreparable(Map<TableName, Boolean> events, Set<TableName> own, Set<TableName> proved)
+            throws IOException {
+        List<Step> steps = plan(events, own, proved);
+        if (!steps.isEmpty() && !isAdmin()) {
+            requireNone(steps);
+        }
+    }
+
+    private boolean isAdmin() throws IOException {
+        return server.execute(AdminCalls.report("/api/v1/auth/whoami")
+                .map(caller -> !caller.isTrue("auth_enabled")
+                        || caller.objectsIfAny("grants", grant -> grant.text("role"))
+                                .contains("admin")));
     }
 
     /** A definition that BlockDB lacks, and the command with which an admin adds it. */

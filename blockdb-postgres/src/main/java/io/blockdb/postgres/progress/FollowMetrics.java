@@ -139,8 +139,8 @@ final class FollowMetrics {
             }
         }
         if (state != null) {
-            List<TableName> halted = state.select(
-                    table -> table.doubt() != null && !table.doubt().halt().isEmpty());
+            List<TableName> waiting = state.select(table -> table.openDecision() != null
+                    || (table.doubt() != null && !table.doubt().halt().isEmpty()));
             lines.add("tables", "Tables that are followed.", state.followed().size());
             lines.add(
                     "doubted_tables",
@@ -148,8 +148,8 @@ final class FollowMetrics {
                     state.doubted().size());
             lines.add(
                     "waiting_tables",
-                    "Tables that cannot be added or compared until a person acts.",
-                    waitingTables + halted.size());
+                    "Tables that wait for a person, or have a new column that does.",
+                    waitingTables + waiting.size());
         }
         lines.add("changes_total", "Rows that were written since the start.", changes);
         lines.add("marked_changes_total", "Those of them that have a mark.", marked);

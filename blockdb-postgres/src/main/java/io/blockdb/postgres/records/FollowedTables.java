@@ -1,13 +1,19 @@
 package io.blockdb.postgres.records;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.blockdb.base.TableName;
+import io.blockdb.client.wire.ResponseFields;
+import io.blockdb.db.KeyRange;
 import io.blockdb.postgres.source.FollowerName;
 import io.blockdb.postgres.source.JsonText;
 import io.blockdb.service.Moment;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /** Tells which tables of BlockDB a follower writes or has written. It needs no connection to PostgreSQL. */
@@ -35,6 +41,32 @@ public final class FollowedTables {
             }
         }
         return found;
+    }
+
+    /** The records that a table keeps in a new database without records, by key. Only a follower's choices of columns stay. */
+    public static Map<String, byte[]> recordsToKeep(Moment moment, TableName table) throws IOException {
+        Map<String, byte[]> records = new TreeMap<>();
+        if (table.toString().endsWith(FollowerName.POSITION_SUFFIX)) {
+            choices(moment, table).forEach((name, state) -> records.put(Position.TABLE_PREFIX + name, state.toJson()));
+        }
+        return records;
+    }
+
+    /** The choices of columns in a table of positions, as the states of tables that were never followed. */
+    public static Map<TableName, TableState> choices(Moment moment, TableName positions) throws IOException {
+        Map<TableName, TableState> choices = new TreeMap<>();
+        RowStore.Cursor records =
+                RowStore.Cursor.of(moment, positions, KeyRange.prefix(Position.TABLE_PREFIX.getBytes(UTF_8)));
+        for (RowStore.Row row = records.next(); row != null; row = records.next()) {
+            byte[] json = row.stored().value();
+            // An application's table may have such a name too.
+            if (json != null && JsonText.fields(json).keySet().containsAll(List.of("stamp", "choice"))) {
+                choices.put(
+                        TableName.of(row.key().text().substring(Position.TABLE_PREFIX.length())),
+                        TableState.parse(ResponseFields.parse(json)).onlyChoice());
+            }
+        }
+        return choices;
     }
 
     /** The value that an erased row needs in a new database. Without it, the follower would record the row there again. */

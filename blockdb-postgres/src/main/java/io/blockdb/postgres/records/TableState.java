@@ -10,9 +10,11 @@ import io.blockdb.postgres.source.JsonText;
 import io.blockdb.postgres.source.SourceTable;
 import io.blockdb.postgres.source.Stamp;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -192,6 +194,54 @@ public record TableState(
         return table.oid() == oid()
                 ? choice.learn(table.stamp().numberedColumns())
                 : binding(table).choice();
+    }
+
+    /** The columns of the same table or a successor that would be recorded, and whose names are new and suggest a secret. */
+    public List<String> newSecretsIn(SourceTable table) {
+        return table.suspiciousColumns(choiceFor(table)).stream()
+                .filter(name -> !stamp.hasColumn(name))
+                .toList();
+    }
+
+    /** As {@link #choiceFor}, but new secrets wait. A key that was only renamed does not, because the ledger has its values. */
+    public ColumnChoice cautiousChoiceFor(SourceTable table) {
+        List<String> secrets = new ArrayList<>(choice.takesNewColumns() ? newSecretsIn(table) : List.of());
+        if (table.oid() == oid() && table.stamp().hasKeyOf(stamp)) {
+            secrets.removeAll(table.stamp().key());
+        }
+        return choiceFor(table).awaitingDecision(secrets, table.stamp().numberedColumns());
+    }
+
+    /** Names the columns that wait for an operator, and the options for both answers. Null if none waits. */
+    public @Nullable String openDecision() {
+        List<SourceColumn> waiting =
+                stamp.numberedColumns().stream().filter(choice::isUndecided).toList();
+        if (status != Status.FOLLOWED || waiting.isEmpty()) {
+            return null;
+        }
+        Stream<SourceColumn> all =
+                stamp.numberedColumns().stream().filter(column -> !choice.hides(column) || waiting.contains(column));
+        return "the new columns " + waiting.stream().map(SourceColumn::name).toList() + " of " + sourceName()
+                + " may hold secrets, and are left out until you choose. Start the follower with --exclude "
+                + asOption(waiting.stream()) + " to keep them out, or with --columns " + asOption(all)
+                + " to record them";
+    }
+
+    private String asOption(Stream<SourceColumn> columns) {
+        return columns.map(SourceColumn::name)
+                .map(name -> name.matches(".*[.,].*") ? '"' + name + '"' : name)
+                .collect(Collectors.joining(",", sourceName() + ".", ""));
+    }
+
+    /** What a new database without the records keeps of it: the choice of columns, for the table that has its present name. */
+    TableState onlyChoice() {
+        return new TableState(
+                events, List.of(NO_OID), List.of(sourceName()), Status.REMOVED, 0, stamp, choice, false, null);
+    }
+
+    /** Whether it comes from {@link #onlyChoice}, so that nobody has removed the table from this follower. */
+    public boolean isOnlyChoice() {
+        return !wasPublished() && !choice.isAll();
     }
 
     /** The present names of the recorded columns that a choice for the same table or a successor leaves out. */

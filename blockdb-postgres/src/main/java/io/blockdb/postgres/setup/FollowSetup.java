@@ -2,6 +2,7 @@ package io.blockdb.postgres.setup;
 
 import io.blockdb.base.TableName;
 import io.blockdb.postgres.changes.StampWatcher;
+import io.blockdb.postgres.columns.FollowOption;
 import io.blockdb.postgres.ledger.LedgerWriter;
 import io.blockdb.postgres.progress.FollowProgress;
 import io.blockdb.postgres.records.Doubt;
@@ -15,6 +16,7 @@ import io.blockdb.postgres.source.JsonText;
 import io.blockdb.postgres.source.Publication;
 import io.blockdb.postgres.source.Source;
 import io.blockdb.postgres.source.SourceCatalog;
+import io.blockdb.postgres.source.SourceSettings;
 import io.blockdb.postgres.source.SourceTable;
 import java.io.IOException;
 import java.sql.SQLException;
@@ -38,9 +40,11 @@ public record FollowSetup(Source source, LedgerWriter writer, TableAdmission adm
      * @param unreadable why the stream could not use the slot; null if it has not tried
      */
     public void prepare(boolean repair, @Nullable String unreadable) throws IOException, SQLException {
-        source.requireSettings();
+        new SourceSettings(source).require();
         Source.Identity identity = source.identity();
-        Position position = writer.hasPosition() ? writer.position() : Position.first(FollowState.first(identity));
+        Position position = writer.hasPosition()
+                ? writer.position()
+                : Position.first(FollowState.first(identity).with(admission.inheritedChoices()));
         String lost = unreadable;
         if (lost == null) {
             try {
@@ -63,6 +67,11 @@ public record FollowSetup(Source source, LedgerWriter writer, TableAdmission adm
             state = rebindColumns(state, unreadable != null || !hasHistory(identity, position));
         }
         state = takeOver(source, writer, progress, state);
+        if (state.schemas().isEmpty()
+                && state.select(table -> table.status() != TableState.Status.REMOVED)
+                        .isEmpty()) {
+            state = state.withOptions(Set.of(FollowOption.NEW_SECRETS_WAIT));
+        }
         boolean restarting = repair || position.lsn() == 0;
         Set<String> gaps = new LinkedHashSet<>(lost == null ? List.of() : List.of(lost));
         if (restarting && position.lsn() != 0 && lost == null) {

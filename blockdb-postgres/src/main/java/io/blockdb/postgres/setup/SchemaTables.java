@@ -3,6 +3,7 @@ package io.blockdb.postgres.setup;
 import io.blockdb.base.Spelling;
 import io.blockdb.base.TableName;
 import io.blockdb.postgres.columns.ColumnChoice;
+import io.blockdb.postgres.columns.FollowOption;
 import io.blockdb.postgres.columns.SourceColumn;
 import io.blockdb.postgres.records.FollowState;
 import io.blockdb.postgres.records.TableState;
@@ -47,7 +48,8 @@ public record SchemaTables(Source source) {
     /**
      * The tables that are not followed.
      *
-     * @param waiting for each one that {@code --schema} asks for, or that replaces a followed one, what it waits for
+     * @param waiting for each one that {@code --schema} asks for, or that replaces a followed one, what it waits for. Also the new
+     *     columns of followed tables that wait
      * @param others the names of the rest
      */
     public record Unfollowed(List<String> waiting, List<String> others) {
@@ -83,7 +85,8 @@ public record SchemaTables(Source source) {
         state.followed().forEach(name -> followed.add(state.table(name).oid()));
         Set<Long> removedOids = new HashSet<>();
         Set<String> removedNames = new HashSet<>();
-        for (TableName name : state.select(table -> table.status() == TableState.Status.REMOVED)) {
+        for (TableName name :
+                state.select(table -> table.status() == TableState.Status.REMOVED && !table.isOnlyChoice())) {
             removedOids.add(state.table(name).oid());
             removedNames.add(state.table(name).sourceName());
         }
@@ -149,8 +152,11 @@ public record SchemaTables(Source source) {
         }
         String name = table.name();
         Stamp stamp = table.stamp();
-        String cure =
-                "Start the follower with --exclude, --columns or --hash-key for it, or with --table to record all";
+        String cure = "Start the follower with --exclude, --columns or --hash-key for it"
+                + (state.has(FollowOption.NEW_SECRETS_WAIT)
+                                && !predecessors(state, name).isEmpty()
+                        ? ""
+                        : ", or with --table to record all");
         List<String> secrets = new ArrayList<>(table.suspiciousColumns(choice));
         // A person has listed these, or has accepted them in an earlier table of this name.
         secrets.removeAll(choice.listed().names());
@@ -170,6 +176,22 @@ public record SchemaTables(Source source) {
                                         state.table(originals.get(0)).choice(),
                                         state.table(originals.get(0)).stamp()) + " are left out",
                         cure);
+    }
+
+    /** Why not even a named table may be added: a choice from an earlier database may be meant for it. Null if it may. */
+    @Nullable
+    FollowException objectionToNamed(FollowState state, SourceTable table, ColumnChoice choice) throws SQLException {
+        for (TableName name :
+                state.select(other -> choice.isAll() && other.isOnlyChoice() && isCopyOf(other, table.stamp()))) {
+            TableState former = state.table(name);
+            if (new SourceCatalog(source).resolve(former.names()).isEmpty()) {
+                return FollowException.refusal(
+                        table.name() + " may be the former " + former.sourceName() + ", whose columns "
+                                + hidden(former.choice(), former.stamp()) + " were left out",
+                        "Start the follower with --exclude or --columns for it");
+            }
+        }
+        return null;
     }
 
     /** The columns that a choice leaves out. Those of the key are not among them, because they are hashed under any name. */
@@ -227,6 +249,9 @@ public record SchemaTables(Source source) {
             if (table != null) {
                 waiting.add(each.name() + ": " + reason(state, each, table));
             }
+        }
+        for (TableName name : state.select(table -> table.openDecision() != null)) {
+            waiting.add(name + ": " + state.table(name).openDecision());
         }
         List<String> others = found.stream()
                 .filter(table -> !tables.containsKey(table.oid()))

@@ -13,6 +13,7 @@ import io.blockdb.postgres.ledger.LedgerWriter;
 import io.blockdb.postgres.progress.FollowProgress;
 import io.blockdb.postgres.records.Doubt;
 import io.blockdb.postgres.records.FollowState;
+import io.blockdb.postgres.records.FollowedTables;
 import io.blockdb.postgres.records.RowKey;
 import io.blockdb.postgres.records.TableState;
 import io.blockdb.postgres.source.FollowException;
@@ -84,6 +85,11 @@ public final class TableAdmission {
         this.progress = progress;
     }
 
+    /** The choices of columns that an earlier database has left for a new follower. */
+    Map<TableName, TableState> inheritedChoices() throws IOException {
+        return FollowedTables.choices(server.now(), source.name().position());
+    }
+
     /**
      * Applies the command's options, and returns the state for the caller to store. A table may be named by any name that it
      * has had, so the options of a service stay valid through renames and drops.
@@ -127,6 +133,8 @@ public final class TableAdmission {
                     long since = StampWatcher.since(writer.position());
                     boolean followed = old.status() == TableState.Status.FOLLOWED;
                     changed.put(known, (followed ? old.doubted(Doubt.Cause.COLUMNS, since) : old).with(choice));
+                } else if (!choice.undecided().equals(old.choice().undecided())) {
+                    changed.put(known, old.with(choice));
                 }
             } else if (!named.containsKey(given)
                     && state.schemas().stream()
@@ -150,8 +158,9 @@ public final class TableAdmission {
                 }
                 requireCertain(state, table, choice);
                 // The table cannot wait like others of its schema, because only its state would remember the choice.
-                FollowException objection =
-                        named.containsKey(given) ? null : SchemaTables.objection(state, table, choice);
+                FollowException objection = named.containsKey(given)
+                        ? schemas.objectionToNamed(state, table, choice)
+                        : SchemaTables.objection(state, table, choice);
                 if (objection != null) {
                     refusals.add(objection);
                 }
@@ -159,8 +168,7 @@ public final class TableAdmission {
             }
         }
         if (!refusals.isEmpty()) {
-            refusals.stream().skip(1).forEach(refusals.get(0)::addSuppressed);
-            throw refusals.get(0);
+            throw FollowException.all(refusals);
         }
         FollowState chosen = state.with(changed);
         chosen.select(table -> table.status() != TableState.Status.REMOVED)
@@ -427,7 +435,10 @@ public final class TableAdmission {
         }
         TableName name = continues ? predecessor : numbered(state, table.name());
         Candidate candidate = new Candidate(
-                table, former.events(), former.choiceFor(table), continues ? Doubt.Cause.GAP : Doubt.Cause.COPY);
+                table,
+                former.events(),
+                state.has(FollowOption.NEW_SECRETS_WAIT) ? former.cautiousChoiceFor(table) : former.choiceFor(table),
+                continues ? Doubt.Cause.GAP : Doubt.Cause.COPY);
         FollowState next = admit(state, Map.of(name, candidate), Map.of(name, former.events()));
         if (continues) {
             writer.recordGap(
@@ -452,7 +463,7 @@ public final class TableAdmission {
             own.add(source.name().position());
         }
         new LedgerTables(server, source.name())
-                .prepare(events, own, provedAmong(state, events.keySet(), candidates.keySet()));
+                .prepare(events, own, provedAmong(selection, state, events.keySet(), candidates.keySet()));
         // A schema may have no table yet, but the slot must not be older than the publication.
         if (candidates.isEmpty()
                 && (state.schemas().isEmpty() || !state.followed().isEmpty())) {
@@ -493,7 +504,8 @@ public final class TableAdmission {
     }
 
     /** The stored option concerns only new tables, so that an admin can end the proofs of one. */
-    private Set<TableName> provedAmong(FollowState state, Set<TableName> all, Set<TableName> added) {
+    static Set<TableName> provedAmong(
+            Selection selection, FollowState state, Set<TableName> all, Set<TableName> added) {
         if (selection.options().contains(FollowOption.PROVED)) {
             return all;
         }
@@ -528,12 +540,16 @@ public final class TableAdmission {
         }
     }
 
-    /** An outbox gets no marks. From PostgreSQL 18 on, FULL breaks the updates of a table with a virtual column. */
+    /**
+     * An outbox gets no marks. FULL takes the place of an index that serves as the key. From PostgreSQL 18 on, it also breaks the
+     * updates of a table with a virtual column.
+     */
     private void recommendFullIdentity(Collection<Candidate> candidates) {
         List<SourceTable> tables = candidates.stream()
                 .filter(candidate -> !candidate.events())
                 .map(Candidate::table)
                 .filter(table -> !table.fullIdentity()
+                        && table.primaryKey()
                         && (table.omitted().isEmpty() || source.version() < SourceCatalog.GENERATED_COLUMNS_VERSION))
                 .toList();
         if (!tables.isEmpty() && !recommended) {
@@ -542,7 +558,7 @@ public final class TableAdmission {
                     + "\". To avoid nearly all marks, at the price of more WAL, run: ALTER TABLE "
                     + tables.get(0).sqlName() + " REPLICA IDENTITY FULL;"
                     + (tables.size() > 1 || tables.get(0).partitioned()
-                            ? " Do the same for each table and each partition"
+                            ? " Do the same for each table with a primary key, and each partition"
                             : ""));
         }
     }

@@ -1,6 +1,7 @@
 package io.blockdb.postgres.source;
 
 import java.util.List;
+import java.util.stream.Collectors;
 
 /** The follower cannot go on until a person acts. */
 public final class FollowException extends RuntimeException {
@@ -11,6 +12,7 @@ public final class FollowException extends RuntimeException {
     private final boolean logLost;
     private final String problem;
     private final String[] statements;
+    private final FollowException[] parts;
 
     private FollowException(boolean refusal, boolean logLost, String problem, String cure, String... statements) {
         super(problem + ". " + cure);
@@ -18,11 +20,33 @@ public final class FollowException extends RuntimeException {
         this.logLost = logLost;
         this.problem = problem;
         this.statements = statements;
+        this.parts = new FollowException[0];
+    }
+
+    private FollowException(List<FollowException> parts) {
+        super(parts.get(0).getMessage());
+        FollowException first = parts.get(0);
+        this.refusal = first.refusal;
+        this.logLost = first.logLost;
+        this.problem = first.problem;
+        this.statements = first.statements;
+        this.parts = parts.toArray(FollowException[]::new);
     }
 
     /** Something cannot be followed as it is set up. */
     public static FollowException refusal(String problem, String cure, String... statements) {
         return new FollowException(true, false, problem, cure, statements);
+    }
+
+    /** Reports several at once. The result has the message of the first. */
+    public static FollowException all(List<FollowException> failures) {
+        return new FollowException(
+                failures.stream().flatMap(failure -> failure.each().stream()).toList());
+    }
+
+    /** The failures that it reports, each with one message. */
+    public List<FollowException> each() {
+        return parts.length == 0 ? List.of(this) : List.of(parts);
     }
 
     /** The slot does not continue the ledger. */
@@ -64,6 +88,10 @@ public final class FollowException extends RuntimeException {
 
     /** The message with its statements in one line, for a warning. */
     public String withStatements() {
+        return each().stream().map(FollowException::line).collect(Collectors.joining(" Also, "));
+    }
+
+    private String line() {
         return getMessage() + (statements.length == 0 ? "" : ": " + String.join(" ", statements));
     }
 

@@ -9,6 +9,7 @@ import java.util.stream.Stream;
 
 /** The publication of a follower: the list of the tables whose changes PostgreSQL sends. */
 public record Publication(Source source) {
+    private static final String NOT_ALLOWED = "this user cannot change the publication";
 
     /**
      * The publication's row in the catalog.
@@ -56,12 +57,7 @@ public record Publication(Source source) {
     public void publish(Collection<SourceTable> tables, Collection<SourceTable> others, boolean correct)
             throws SQLException {
         String all = list(Stream.concat(others.stream(), tables.stream()).toList());
-        String options = "(publish = 'insert, update, delete, truncate', publish_via_partition_root = true"
-                + (source.version() >= SourceCatalog.GENERATED_COLUMNS_VERSION
-                        ? ", publish_generated_columns = stored);"
-                        : ");");
-        String create =
-                "CREATE PUBLICATION " + name() + (all.isEmpty() ? "" : " FOR TABLE " + all) + " WITH " + options;
+        String create = creation(all);
         String alter = "ALTER PUBLICATION " + name();
         String subject = "the publication " + name();
         switch (source.sql().value("""
@@ -77,7 +73,7 @@ public record Publication(Source source) {
                 throw FollowException.refusal(
                         subject + " must list its tables", "Run", "DROP PUBLICATION " + name() + ";", create);
             case "options" -> {
-                mend(correct, subject + " leaves changes out", alter + " SET " + options);
+                mend(correct, subject + " leaves changes out", alter + " SET " + options());
                 publish(tables, others, correct);
             }
             case "filters" ->
@@ -89,6 +85,36 @@ public record Publication(Source source) {
                     execute(alter + " ADD TABLE " + missing + ";");
                 }
             }
+        }
+    }
+
+    private String options() {
+        return "(publish = 'insert, update, delete, truncate', publish_via_partition_root = true"
+                + (source.version() >= SourceCatalog.GENERATED_COLUMNS_VERSION
+                        ? ", publish_generated_columns = stored);"
+                        : ");");
+    }
+
+    private String creation(String tables) {
+        return "CREATE PUBLICATION " + name() + (tables.isEmpty() ? "" : " FOR TABLE " + tables) + " WITH " + options();
+    }
+
+    /** Throws if only an admin can publish these tables. It changes nothing, so they need no keys yet. */
+    public void requireRightToPublish(Collection<SourceTable> tables) throws SQLException {
+        List<SourceTable> missing =
+                tables.stream().filter(table -> table.membership() == 0).toList();
+        String allowed = source.sql()
+                .value("""
+                SELECT 1 WHERE coalesce((SELECT pg_has_role(pubowner, 'USAGE') FROM pg_publication WHERE pubname = ?),
+                    has_database_privilege(current_database(), 'CREATE'))
+                  AND NOT EXISTS (SELECT FROM pg_class WHERE oid = ANY (?::oid[]) AND NOT pg_has_role(relowner, 'USAGE'))""", name(), missing.stream().mapToLong(SourceTable::oid).toArray());
+        if (allowed.isEmpty() && !missing.isEmpty()) {
+            throw FollowException.refusal(
+                    NOT_ALLOWED,
+                    "PostgreSQL refuses the updates of a published table without a key. Once each has one, let an admin run",
+                    oid() == 0
+                            ? creation(list(missing))
+                            : "ALTER PUBLICATION " + name() + " ADD TABLE " + list(missing) + ";");
         }
     }
 
@@ -122,9 +148,7 @@ public record Publication(Source source) {
         } catch (SQLException e) {
             if (Source.NO_PRIVILEGE.equals(e.getSQLState()) || SqlSession.READ_ONLY.equals(e.getSQLState())) {
                 throw FollowException.refusal(
-                        "this user cannot change the publication: " + SqlSession.message(e),
-                        "Let an admin run",
-                        statement);
+                        NOT_ALLOWED + ": " + SqlSession.message(e), "Let an admin run", statement);
             }
             throw e;
         }

@@ -109,14 +109,28 @@ public final class Source implements AutoCloseable {
             return open(url.forReplication());
         } catch (SQLException e) {
             if (NO_PRIVILEGE.equals(e.getSQLState())) {
-                String user = sql.value("SELECT quote_ident(session_user)");
-                throw FollowException.refusal(
-                        "the user " + user + " may not read PostgreSQL's log",
-                        "Let an admin run",
-                        "ALTER ROLE " + user + " REPLICATION;");
+                throw lacksReplication();
             }
             throw e;
         }
+    }
+
+    /** Asks the catalog, because the settings may not allow a connection for replication yet. */
+    public void requireReplicationRight() throws SQLException {
+        if (!holds("(SELECT rolsuper OR rolreplication FROM pg_roles WHERE rolname = session_user)"
+                + " OR pg_has_role(to_regrole('rds_replication'), 'MEMBER')")) {
+            throw lacksReplication();
+        }
+    }
+
+    private FollowException lacksReplication() throws SQLException {
+        String user = sql.value("SELECT quote_ident(session_user)");
+        return FollowException.refusal(
+                "the user " + user + " may not read PostgreSQL's log",
+                "Let an admin run",
+                holds("to_regrole('rds_replication') IS NOT NULL")
+                        ? "GRANT rds_replication TO " + user + ";"
+                        : "ALTER ROLE " + user + " REPLICATION;");
     }
 
     private SqlSession open(PostgresUrl address) throws SQLException {
@@ -143,17 +157,6 @@ public final class Source implements AutoCloseable {
         sql.run("""
                 SELECT pg_terminate_backend(pid) FROM pg_locks WHERE locktype = 'advisory' AND objsubid = 1
                     AND (classid::int8 << 32) | objid::int8 = ? AND pid <> pg_backend_pid()""", url.owner());
-    }
-
-    public void requireSettings() throws SQLException {
-        String level = sql.value("SHOW wal_level");
-        if (!level.equals("logical")) {
-            throw FollowException.refusal(
-                    "expected wal_level = logical, found " + level,
-                    "Let an admin run this, and restart PostgreSQL",
-                    "ALTER SYSTEM SET wal_level = logical;");
-        }
-        requireAsynchronous();
     }
 
     /**

@@ -73,7 +73,15 @@ public record SourceCatalog(Source source) {
                                 SELECT inhrelid, xmin::text AS linked FROM pg_inherits WHERE inhparent = member OFFSET 0) i)
                         SELECT json_build_object('oid', member::int8, 'name', member::regclass, 'kind', c.relkind,
                             'logged', c.relpersistence = 'p', 'identity', c.relreplident, 'rows', c.reltuples::int8,
-                            'primary', indisprimary, 'deferrable', NOT indimmediate,
+                            'unique', CASE WHEN x.indexrelid IS NULL THEN (
+                      SELECT json_build_object('index', (SELECT quote_ident(relname) FROM pg_class WHERE oid = u.indexrelid),
+                        'columns', string_agg(quote_ident(attname), ', ' ORDER BY n), 'filled', bool_and(attnotnull))
+                      FROM pg_index u, generate_series(0, u.indnkeyatts - 1) n,
+                        LATERAL (SELECT * FROM pg_attribute WHERE attrelid = member AND attnum = u.indkey[n] OFFSET 0) a
+                      WHERE u.indrelid = member AND u.indisunique AND u.indisvalid AND u.indimmediate
+                        AND u.indpred IS NULL AND u.indexprs IS NULL
+                      GROUP BY u.indexrelid ORDER BY bool_and(attnotnull) DESC, count(*), u.indexrelid LIMIT 1) END,
+                    'primary', indisprimary, 'deferrable', NOT indimmediate,
                             'files', concat_ws(' ', member, c.relfilenode, link, ARRAY(
                                 SELECT attnum FROM pg_attribute WHERE attrelid = member AND attnum > 0 AND atthasmissing ORDER BY 1)),
                             'key', ARRAY(SELECT (SELECT attname FROM pg_attribute WHERE attrelid = member AND attnum = indkey[n])
@@ -210,6 +218,7 @@ public record SourceCatalog(Source source) {
                 omitted,
                 root.isTrue("deferrable"),
                 full,
+                root.isTrue("primary"),
                 table.number("membership", 0),
                 estimate,
                 stamp,
@@ -244,16 +253,28 @@ public record SourceCatalog(Source source) {
                 ? "PostgreSQL may refuse its updates and deletes until you run follow with --remove --table " + name
                         + ", or"
                 : "Run";
-        try {
-            for (ResponseFields member : members) {
-                requireLogged(member);
-                requireKey(member, partitioned, omitted, cure);
+        List<FollowException> problems = new ArrayList<>();
+        for (ResponseFields member : members) {
+            if (!member.text("kind").matches("[rp]")) {
+                return noTable(member);
             }
-            requireReadable(table, sqlName, user);
-            return null;
-        } catch (FollowException problem) {
-            return problem;
+            if (!member.isTrue("logged")) {
+                problems.add(FollowException.refusal(
+                        member.text("name") + " is unlogged",
+                        "Run",
+                        "ALTER TABLE " + member.text("name") + " SET LOGGED;"));
+            }
+            try {
+                requireKey(member, partitioned, omitted, cure);
+            } catch (FollowException problem) {
+                problems.add(problem);
+                if (member.text("kind").equals("p")) {
+                    break; // Its partitions get their keys from it.
+                }
+            }
         }
+        addMissingRights(table, sqlName, user, problems);
+        return problems.isEmpty() ? null : FollowException.all(problems);
     }
 
     public FollowException missing(TableName name) throws SQLException {
@@ -267,19 +288,14 @@ public record SourceCatalog(Source source) {
                 "Name it as SCHEMA.TABLE");
     }
 
-    private static void requireLogged(ResponseFields member) throws IOException {
+    private static FollowException noTable(ResponseFields member) throws IOException {
         String name = member.text("name");
         String kind = member.text("kind");
-        if (!kind.matches("[rp]")) {
-            throw FollowException.refusal(
-                    name + " is "
-                            + (kind.matches("[vm]") ? "a view" : kind.equals("f") ? "a foreign table" : "no table")
-                            + ", so PostgreSQL's log does not have its rows",
-                    "Follow the tables that hold them");
-        }
-        if (!member.isTrue("logged")) {
-            throw FollowException.refusal(name + " is unlogged", "Run", "ALTER TABLE " + name + " SET LOGGED;");
-        }
+        return FollowException.refusal(
+                name + " is "
+                        + (kind.matches("[vm]") ? "a view" : kind.equals("f") ? "a foreign table" : "no table")
+                        + ", so PostgreSQL's log does not have its rows",
+                "Follow the tables that hold them");
     }
 
     /** PostgreSQL refuses the updates of a published table whose old rows it cannot identify. */
@@ -294,6 +310,19 @@ public record SourceCatalog(Source source) {
                 || (identity.equals("i") && (key.isEmpty() || (partitioned && !member.isTrue("primary"))))) {
             throw FollowException.refusal(
                     name + " needs a primary key as its replica identity", cure, alter + " REPLICA IDENTITY DEFAULT;");
+        }
+        if (key.isEmpty() && member.has("unique")) {
+            ResponseFields unique = member.object("unique");
+            // An index as the identity leaves the application's schema as it is, but would replace FULL.
+            boolean usable = unique.isTrue("filled") && !partitioned && !identity.equals("f");
+            throw FollowException.refusal(
+                    name + " has no primary key, but a unique index on (" + unique.text("columns") + ")"
+                            + (unique.isTrue("filled") ? "" : ", which can become one if no row has a null there"),
+                    cure,
+                    alter
+                            + (usable
+                                    ? " REPLICA IDENTITY USING INDEX " + unique.text("index") + ";"
+                                    : " ADD PRIMARY KEY (" + unique.text("columns") + ");"));
         }
         if (key.isEmpty()) {
             throw FollowException.refusal(
@@ -330,17 +359,18 @@ public record SourceCatalog(Source source) {
         }
     }
 
-    private static void requireReadable(ResponseFields table, String name, String user) throws IOException {
+    private static void addMissingRights(ResponseFields table, String name, String user, List<FollowException> problems)
+            throws IOException {
         if (!table.isTrue("readable")) {
-            throw FollowException.refusal(
+            problems.add(FollowException.refusal(
                     "the user " + user + " may not read " + name,
                     "Let an admin run",
                     "GRANT USAGE ON SCHEMA " + table.text("schema") + " TO " + user + ";",
-                    "GRANT SELECT ON " + name + " TO " + user + ";");
+                    "GRANT SELECT ON " + name + " TO " + user + ";"));
         }
         if (table.isTrue("hidden")) {
-            throw FollowException.refusal(
-                    "row security may hide rows of " + name, "Let an admin run", "ALTER ROLE " + user + " BYPASSRLS;");
+            problems.add(FollowException.refusal(
+                    "row security may hide rows of " + name, "Let an admin run", "ALTER ROLE " + user + " BYPASSRLS;"));
         }
     }
 

@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param members the ids of the table and all of its partitions
  * @param omitted the generated columns that the log does not have
  * @param fullIdentity whether the log has whole old rows, of all partitions
+ * @param primaryKey whether its key is the primary key, and no other index
  * @param membership the id of its place in the publication, or 0
  * @param estimate about how many rows it has
  * @param problem why it can be neither admitted nor compared; null if it can
@@ -26,6 +27,7 @@ public record SourceTable(
         List<String> omitted,
         boolean deferrable,
         boolean fullIdentity,
+        boolean primaryKey,
         long membership,
         long estimate,
         Stamp stamp,

@@ -82,6 +82,10 @@ public record Stamp(
         return columns.stream().map(Column::type).toList();
     }
 
+    public boolean hasColumn(String name) {
+        return columns.stream().anyMatch(column -> column.name().equals(name));
+    }
+
     private int numberOf(String name) {
         return columns.stream()
                 .filter(column -> column.name().equals(name))

@@ -1,0 +1,135 @@
+package io.blockdb.postgres.setup;
+
+import io.blockdb.base.TableName;
+import io.blockdb.postgres.LedgerServer;
+import io.blockdb.postgres.columns.Selection;
+import io.blockdb.postgres.ledger.LedgerTables;
+import io.blockdb.postgres.ledger.LedgerWriter;
+import io.blockdb.postgres.records.FollowState;
+import io.blockdb.postgres.records.TableState;
+import io.blockdb.postgres.source.FollowException;
+import io.blockdb.postgres.source.Publication;
+import io.blockdb.postgres.source.Source;
+import io.blockdb.postgres.source.SourceCatalog;
+import io.blockdb.postgres.source.SourceSettings;
+import io.blockdb.postgres.source.SourceTable;
+import io.blockdb.text.TableNames;
+import io.blockdb.text.UsageException;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds all that a start still needs, so that an admin is asked only once. The set-up stops at its first refusal, because each of its
+ * steps needs the one before. This class then looks at the later steps, and changes nothing.
+ */
+public final class Prerequisites {
+    private final Source source;
+    private final LedgerServer server;
+    private final LedgerWriter writer;
+    private final Selection selection;
+
+    /** In the order in which their statements must run. */
+    private final List<FollowException> missing = new ArrayList<>();
+
+    private interface Requirement {
+        void check() throws IOException, SQLException;
+    }
+
+    public Prerequisites(Source source, LedgerServer server, LedgerWriter writer, Selection selection) {
+        this.source = source;
+        this.server = server;
+        this.writer = writer;
+        this.selection = selection;
+    }
+
+    /** Returns the refusal of a set-up together with those that would follow it. */
+    public FollowException addTo(FollowException refusal) throws IOException, SQLException {
+        check(new SourceSettings(source)::require);
+        check(source::requireReplicationRight);
+        check(this::checkNewTables);
+        // Where both have found a problem, the statement from here also covers the tables that would have waited.
+        missing.addAll(
+                0,
+                refusal.each().stream()
+                        .filter(first -> missing.stream()
+                                .noneMatch(later -> first.problem().startsWith(later.problem())))
+                        .toList());
+        return FollowException.all(missing);
+    }
+
+    private void check(Requirement requirement) throws IOException, SQLException {
+        try {
+            requirement.check();
+        } catch (FollowException e) {
+            missing.addAll(e.each());
+        }
+    }
+
+    private void checkNewTables() throws IOException, SQLException {
+        FollowState state = writer.hasPosition() ? writer.state() : FollowState.first(new Source.Identity("", 0, 0));
+        Map<TableName, Boolean> events = new TreeMap<>();
+        state.followed().forEach(name -> events.put(name, state.table(name).events()));
+        Map<TableName, SourceTable> added = new TreeMap<>();
+        for (SourceTable table : findNewTables(state)) {
+            FollowException problem = table.problem();
+            if (problem != null) {
+                missing.addAll(problem.each());
+            }
+            TableName name = nameInLedger(table);
+            // No statement turns a view into a table.
+            if (name != null && (problem == null || !problem.statements().isEmpty())) {
+                added.put(name, table);
+                events.put(name, selection.named().getOrDefault(name, false));
+            }
+        }
+        Set<TableName> own = new HashSet<>(state.select(TableState::wasPublished));
+        if (writer.hasPosition()) {
+            own.add(source.name().position());
+        }
+        check(() -> new LedgerTables(server, source.name())
+                .requirePreparable(
+                        events, own, TableAdmission.provedAmong(selection, state, events.keySet(), added.keySet())));
+        new Publication(source).requireRightToPublish(added.values());
+    }
+
+    /** The tables that the options ask for, and that the follower does not know under any name. */
+    private List<SourceTable> findNewTables(FollowState state) throws IOException, SQLException {
+        SourceCatalog catalog = new SourceCatalog(source);
+        List<TableName> named = selection.named().keySet().stream()
+                .filter(name -> state.find(name) == null)
+                .toList();
+        Map<String, Long> oids = new TreeMap<>(
+                catalog.resolve(named.stream().map(TableName::toString).toList()));
+        for (TableName name : named) {
+            if (!oids.containsKey(name.toString())) {
+                missing.add(catalog.missing(name));
+            }
+        }
+        for (SchemaTables.Found table : new SchemaTables(source).find(state)) {
+            boolean asked = state.schemas().contains(table.schema())
+                    ? !table.removed()
+                    : selection.schemas().contains(table.schema());
+            if (asked && SchemaTables.predecessors(state, table.name()).isEmpty()) {
+                oids.put(table.name(), table.oid());
+            }
+        }
+        oids.values().removeAll(state.oids(state.followed()));
+        return List.copyOf(catalog.read(oids.values()).tables().values());
+    }
+
+    private @Nullable TableName nameInLedger(SourceTable table) {
+        try {
+            return TableNames.parseWritable(table.name());
+        } catch (UsageException invalid) {
+            missing.add(FollowException.refusal(String.valueOf(invalid.getMessage()), "Rename it in PostgreSQL"));
+            return null;
+        }
+    }
+}

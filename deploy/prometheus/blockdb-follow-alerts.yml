@@ -43,6 +43,6 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The follower {{ $labels.follower }} has tables that wait for a person"
+          summary: "The follower {{ $labels.follower }} has tables or new columns that wait for a person"
           description: "'blockdb-cli follow --status' names them, and says what to do."
           runbook_url: docs/runbook.md#blockdbfollowerneedsoperator

@@ -100,6 +100,6 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, follower: small}
             exp_annotations:
-              summary: "The follower small has tables that wait for a person"
+              summary: "The follower small has tables or new columns that wait for a person"
               description: "'blockdb-cli follow --status' names them, and says what to do."
               runbook_url: docs/runbook.md#blockdbfollowerneedsoperator

@@ -69,9 +69,10 @@ final class ErasedRows {
         // Shards share sequences, so a page must not end among the marks of one.
         List<List<String>> rows =
                 sql.run("""
-                SELECT _sequence, (extract(epoch FROM _time) * 1000000)::int8, _key, _erasure FROM %s
-                WHERE name = ? AND _sequence >= ?
-                ORDER BY _sequence FETCH FIRST %s ROWS WITH TIES""".formatted(marks, PAGE_ROWS), table.name().toString(), from);
+                SELECT _sequence, (extract(epoch FROM _time) * 1000000)::int8, _key, _erasure FROM %1$s
+                WHERE (name, _sequence) IN (
+                  SELECT name, _sequence FROM %1$s WHERE name = ? AND _sequence >= ? ORDER BY _sequence LIMIT %2$s)
+                ORDER BY _sequence""".formatted(marks, PAGE_ROWS), table.name().toString(), from);
         Map<Row, Long> erasures = new HashMap<>();
         long last = from;
         for (List<String> row : rows) {

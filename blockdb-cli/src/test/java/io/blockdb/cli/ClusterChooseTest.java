@@ -41,7 +41,7 @@ class ClusterChooseTest {
         original.run("backup", backup).done();
     }
 
-    /** The history, key and value of each entry that differs. */
+    /** The history, key and value of each record that differs. */
     private List<String> differences(CliHarness cli, String... other) {
         CliHarness.Result result = cli.run(Stream.concat(Stream.of("cluster", "compare", "-o", "csv"), Stream.of(other))
                 .toArray(String[]::new));
@@ -49,6 +49,7 @@ class ClusterChooseTest {
                 .lines()
                 .skip(1)
                 .map(line -> line.split(",", -1))
+                .filter(cells -> !cells[5].startsWith("_"))
                 .map(cells -> cells[0] + " " + cells[8] + "=" + cells[9])
                 .toList();
         assertEquals(rows.isEmpty() ? ExitCode.DONE : ExitCode.NO, result.exit(), result.err());

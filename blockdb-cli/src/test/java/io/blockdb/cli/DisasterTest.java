@@ -213,30 +213,13 @@ final class DisasterTest {
             }
             String publicKeys = site.save("blockdb.vkey", site.run("-d", site.path("a"), "key"));
             site.run("-d", site.path("a"), "key", "save", site.path("saved-keys"));
-            Instant time = awaitUpload(site, setup);
+            Instant time = site.awaitUpload(setup.members);
             site.run("--url", url, "put", "late", "1");
-            assertNotEquals(time, awaitUpload(site, setup));
+            assertNotEquals(time, site.awaitUpload(setup.members));
             site.stop();
             site.run("backup", "verify", backup, "--key", publicKeys);
             ORIGINALS.put(setup, new Original(backup, publicKeys, site.path("saved-keys"), receipts, time.toString()));
             return ORIGINALS.get(setup);
         }
-    }
-
-    /** Returns a time at which the backup has all writes so far. */
-    private static Instant awaitUpload(Site site, Setup setup) {
-        long written = System.currentTimeMillis();
-        Pattern lag = Pattern.compile("\"state\":\"active\",\"lag_ms\":([0-9]+)");
-        await("the upload", () -> {
-            for (String member : setup.members) {
-                long asked = System.currentTimeMillis();
-                Matcher health = lag.matcher(site.get(member, "/health"));
-                if (health.find() && asked - Long.parseLong(health.group(1)) > written) {
-                    return true;
-                }
-            }
-            return false;
-        });
-        return Instant.now();
     }
 }

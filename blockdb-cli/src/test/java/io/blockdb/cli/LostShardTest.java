@@ -118,7 +118,7 @@ final class LostShardTest {
     }
 
     /** As in a larger cluster, where a member holds only some shards. */
-    private static void loseShard(Path member) throws IOException {
+    static void loseShard(Path member) throws IOException {
         List<Path> lost = new ArrayList<>(List.of(member.resolve("shards/1"), member.resolve("raft/shard-1")));
         try (Stream<Path> groups = Files.list(member.resolve("raft/groups"))) {
             groups.filter(group -> group.toString().endsWith("0001")).forEach(lost::add);

@@ -156,7 +156,8 @@ final class RestoreAfterRotationTest {
             Files.write(points.filter(Files::isRegularFile).sorted().findFirst().orElseThrow(), new byte[100]);
         }
         String said = restore(0, "continuous", "--key", stolen, "--salvage");
-        assertFalse(said.contains("retired"), said);
+        assertFalse(said.contains("a retired key"), said);
+        assertHas(said, "NOT carried over");
         run(0, "get", "early0");
         run(1, "get", "middle0");
     }

@@ -15,6 +15,7 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -34,6 +35,7 @@ final class Site implements AutoCloseable {
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private final Map<String, Integer> ports = new HashMap<>();
     private final Map<String, Server> running = new ConcurrentHashMap<>();
+    private String token = "";
 
     Site(Path root, int shards) throws IOException {
         this.root = Files.createDirectories(root);
@@ -82,8 +84,14 @@ final class Site implements AutoCloseable {
         running.clear();
     }
 
+    /** All later commands and requests have the token that a command has printed. */
+    void logIn(CliHarness.Result created) {
+        token = created.out().strip();
+    }
+
     CliHarness.Result attempt(String... arguments) {
-        return new CliHarness(root).unset("BLOCKDB_DATA_DIR").run(arguments);
+        CliHarness cli = new CliHarness(root).unset("BLOCKDB_DATA_DIR");
+        return (token.isEmpty() ? cli : cli.set("BLOCKDB_TOKEN", token)).run(arguments);
     }
 
     /** Runs a command that must succeed. */
@@ -115,15 +123,37 @@ final class Site implements AutoCloseable {
      * @param placeholders what the operator puts in for words such as {@code URL}
      */
     CliHarness.Result follow(String advice, String purpose, Map<String, String> placeholders) {
+        return run(advised(advice, purpose, placeholders));
+    }
+
+    /** The arguments that {@link #follow} runs. */
+    static String[] advised(String advice, String purpose, Map<String, String> placeholders) {
         Matcher command =
                 Pattern.compile("['`]blockdb-cli ([^'`]*" + purpose + ")['`]").matcher(advice);
         assertTrue(command.find(), () -> "no command for '" + purpose + "' in: " + advice);
-        return run(Pattern.compile("\"([^\"]*)\"|\\S+")
+        return Pattern.compile("\"([^\"]*)\"|\\S+")
                 .matcher(command.group(1))
                 .results()
                 .map(word -> word.group(1) == null ? word.group() : word.group(1))
                 .map(word -> placeholders.getOrDefault(word, word))
-                .toArray(String[]::new));
+                .toArray(String[]::new);
+    }
+
+    /** Returns a time at which the backup has all writes so far. */
+    Instant awaitUpload(List<String> members) {
+        long written = System.currentTimeMillis();
+        Pattern lag = Pattern.compile("\"state\":\"active\",\"lag_ms\":([0-9]+)");
+        await("the upload", () -> {
+            for (String member : members) {
+                long asked = System.currentTimeMillis();
+                Matcher health = lag.matcher(get(member, "/health"));
+                if (health.find() && asked - Long.parseLong(health.group(1)) > written) {
+                    return true;
+                }
+            }
+            return false;
+        });
+        return Instant.now();
     }
 
     /** The body of a server's answer, whatever its status. */
@@ -141,7 +171,12 @@ final class Site implements AutoCloseable {
     }
 
     private HttpURLConnection connect(String name, String path) throws IOException {
-        return (HttpURLConnection) URI.create(url(name) + path).toURL().openConnection();
+        HttpURLConnection connection =
+                (HttpURLConnection) URI.create(url(name) + path).toURL().openConnection();
+        if (!token.isEmpty()) {
+            connection.setRequestProperty("Authorization", "Bearer " + token);
+        }
+        return connection;
     }
 
     private static String answer(HttpURLConnection connection) throws IOException {

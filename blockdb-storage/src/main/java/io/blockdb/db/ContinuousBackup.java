@@ -19,7 +19,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -183,7 +182,8 @@ public final class ContinuousBackup {
 
     /**
      * Checks the backup as {@link #verify} does, and creates a data directory from it. With a height or a time, the
-     * directory is read-only if it lacks blocks of the backup.
+     * directory is read-only if it lacks blocks of the backup. It still gets their erasures, holds, longer periods, revoked
+     * rights and retired keys.
      *
      * @param height of the last block to restore, or null. Not with shards
      * @param time no later block is restored, or null; in microseconds since the Unix epoch
@@ -229,40 +229,8 @@ public final class ContinuousBackup {
                         request,
                         directory,
                         options,
-                        new RestoredLedgers(),
+                        Restore::open,
                         notes)
                 .run(progress);
-    }
-
-    private static final class RestoredLedgers implements BucketRestore.Opener {
-        @Override
-        public BucketRestore.ShardState openAndClose(Path directory, Options options) throws IOException {
-            try (BlockDb db = BlockDb.open(directory, options)) {
-                return new BucketRestore.ShardState(
-                        db.shard().layout(), db.shard().open(db.snapshot()));
-            }
-        }
-
-        @Override
-        public void endDecidedParts(Path shard, Path home, Options options) throws IOException {
-            try (BlockDb db = BlockDb.open(shard, options);
-                    BlockDb deciding = BlockDb.open(home, options.withReadOnly(true))) {
-                for (OpenPart part : db.shard().open(db.snapshot())) {
-                    TransactionOutcome outcome =
-                            Objects.equals(part.home(), deciding.engine().ledgerId())
-                                    ? deciding.transactions().outcome(part.transaction())
-                                    : null;
-                    if (outcome != null) {
-                        long decision = outcome.committed() ? outcome.sequence() : Operation.EndPart.ABORTED;
-                        Commit unused = db.shard()
-                                .write(
-                                        "",
-                                        List.of(new Operation.EndPart(part.transaction(), decision)),
-                                        List.of(),
-                                        null);
-                    }
-                }
-            }
-        }
     }
 }

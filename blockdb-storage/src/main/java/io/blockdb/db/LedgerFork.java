@@ -5,9 +5,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.blockdb.base.Hash;
 import io.blockdb.base.Internal;
 import io.blockdb.base.LedgerPoint;
+import io.blockdb.base.TableName;
+import io.blockdb.db.restore.ForkCommands;
 import io.blockdb.io.AtomicOutputFile;
+import io.blockdb.proof.ShardLayout;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -53,6 +58,27 @@ public record LedgerFork(long commonBlocks, long ownEntries) {
     public LedgerEntries entries(Engine own) throws IOException {
         own.requireWhole();
         return new LedgerEntries(own.blocksFrom(commonBlocks), Long.MAX_VALUE, 0, null);
+    }
+
+    /** Passes on, in order, the commands that repeat the copy's erasures and other protections in the other history. */
+    public void protections(BlockDb own, Consumer<String> commands) throws IOException {
+        if (commonBlocks == 0) {
+            return;
+        }
+        ShardLayout layout = own.shard().layout();
+        boolean first =
+                layout == null || Objects.equals(layout.ledger(0), own.engine().ledgerId());
+        ForkCommands repeat = new ForkCommands(
+                own.snapshotAt(commonBlocks - 1)::get,
+                own.engine().pointAt(commonBlocks).entries());
+        try (LedgerEntries entries = entries(own.engine())) {
+            while (entries.next()) {
+                TableName table = entries.table();
+                if (table.isSystem() && (first || !ForkCommands.FOR_ALL_SHARDS.contains(table))) {
+                    repeat.of(table, entries.key(), entries.value()).forEach(commands);
+                }
+            }
+        }
     }
 
     /** What a member has recorded for a shard. Null if there is no record, or a damaged one. */

@@ -20,10 +20,13 @@ import io.blockdb.db.state.PrincipalReader;
 import io.blockdb.db.state.ReadView;
 import io.blockdb.io.Environment;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -511,6 +514,19 @@ public final class Principals {
     /** Sequence of the entry with the password of a principal, or -1 if it has none. */
     public long passwordSequence(String id) throws IOException {
         return Principal.isId(id) ? present(views.get().credential(CredentialsTable.passwordKey(id))) : -1;
+    }
+
+    /** The sequences of a principal's credentials that are not erased, by their keys. */
+    Map<String, Long> credentials(String id) throws IOException {
+        ReadView view = views.get();
+        Map<String, Long> found = new TreeMap<>();
+        for (byte[] key : view.credentials(CredentialsTable.prefix(id)).keySet()) {
+            long sequence = present(view.credential(key));
+            if (sequence >= 0) {
+                found.put(new String(key, StandardCharsets.US_ASCII), sequence);
+            }
+        }
+        return found;
     }
 
     private static long present(@Nullable Revision revision) {

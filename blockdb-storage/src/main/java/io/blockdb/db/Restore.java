@@ -1,13 +1,19 @@
 package io.blockdb.db;
 
+import io.blockdb.access.Account;
+import io.blockdb.access.ApiToken;
 import io.blockdb.base.Internal;
+import io.blockdb.base.TableName;
+import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.restore.BackupRestore;
 import io.blockdb.db.restore.CutRestore;
+import io.blockdb.db.restore.RestoredLedger;
 import io.blockdb.proof.CheckpointVerifier;
 import io.blockdb.proof.ShardLayout;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Creates databases from backups. */
@@ -30,7 +36,7 @@ public final class Restore {
     public static RestoreReport restore(
             Path backup, Path directory, Options options, @Nullable CheckpointVerifier trusted, CopyProgress progress)
             throws IOException {
-        return new BackupRestore(backup, directory, options, trusted, Restore::layout, progress)
+        return new BackupRestore(backup, directory, options, trusted, Restore::open, progress)
                 .run(false)
                 .report()
                 .ledgers()
@@ -46,7 +52,7 @@ public final class Restore {
     public static RestoreResult restoreSigned(
             Path backup, Path directory, Options options, CheckpointVerifier trusted, CopyProgress progress)
             throws IOException {
-        return new BackupRestore(backup, directory, options, trusted, Restore::layout, progress).run(true);
+        return new BackupRestore(backup, directory, options, trusted, Restore::open, progress).run(true);
     }
 
     /** Whether a directory is a backup of a cluster with shards, finished or not. */
@@ -63,12 +69,73 @@ public final class Restore {
     public static List<RestoreReport> restoreShards(
             Path backup, Path directory, Options options, List<CheckpointVerifier> trusted, CopyProgress progress)
             throws IOException {
-        return new CutRestore(backup, directory, options, trusted, Restore::layout, progress).run();
+        return new CutRestore(backup, directory, options, trusted, Restore::open, progress).run();
     }
 
-    private static @Nullable ShardLayout layout(Path directory, Options options) throws IOException {
-        try (BlockDb db = BlockDb.open(directory, options)) {
+    /** Nothing is erased by age meanwhile, because the ledger may lack a hold. */
+    static RestoredLedger open(Path directory, Options options) throws IOException {
+        return new Opened(BlockDb.open(directory, options.withBackgroundErasure(false)));
+    }
+
+    private record Opened(BlockDb db) implements RestoredLedger {
+        @Override
+        public @Nullable ShardLayout layout() throws IOException {
             return db.shard().layout();
+        }
+
+        @Override
+        public List<OpenPart> openParts() throws IOException {
+            return db.shard().open(db.snapshot());
+        }
+
+        @Override
+        public @Nullable TransactionOutcome outcome(String transaction) throws IOException {
+            return db.transactions().outcome(transaction);
+        }
+
+        @Override
+        public List<TableInfo> tables() throws IOException {
+            return db.tables();
+        }
+
+        @Override
+        public RetentionRule rule(TableName table) throws IOException {
+            return db.retention().rule(table);
+        }
+
+        @Override
+        public List<Hold> holds() throws IOException {
+            return db.retention().holds();
+        }
+
+        @Override
+        public List<LedgerKey> keys() throws IOException {
+            return db.keys();
+        }
+
+        @Override
+        public List<Account> accounts() throws IOException {
+            return db.principals().accounts();
+        }
+
+        @Override
+        public @Nullable ApiToken token(String principal, String id) throws IOException {
+            return db.principals().token(principal, id);
+        }
+
+        @Override
+        public Map<String, Long> credentials(String principal) throws IOException {
+            return db.principals().credentials(principal);
+        }
+
+        @Override
+        public void write(List<Operation> operations) throws IOException {
+            Commit unused = db.shard().define(operations, SystemTables.RESTORE_AUTHOR);
+        }
+
+        @Override
+        public void close() throws IOException {
+            db.close();
         }
     }
 }

@@ -379,7 +379,7 @@ class BackupDamageTest {
             other.copy();
             refused("0 of the given signers", () -> scene.restore(scene.bucket, Mode.STRICT));
             Restored restored = scene.restore(scene.bucket, Mode.DROP_UNSIGNED);
-            assertEquals("forged", restored.lost("entry", 0).get(0).get("value"));
+            assertTrue(restored.lost("entry", 0).stream().anyMatch(line -> "forged".equals(line.get("value"))));
             BlockDb db = scene.open(
                     BackupScene.RESTORED, scene.options(restored.files()).withReadOnly(true));
             assertEquals(scene.blocks(), List.of(db.stats().blocks()));

@@ -467,6 +467,6 @@ class ContinuousBackupTest {
         keyless.put(KEY, KEY);
         assertTrue(writer(disk, keyless).copy());
         RestoreReport report = verify(disk).ledgers().get(0);
-        assertEquals(List.of(signed + 1, signed), List.of(report.blocks(), report.checkpointSize()));
+        assertEquals(List.of(keyless.stats().blocks(), signed), List.of(report.blocks(), report.checkpointSize()));
     }
 }

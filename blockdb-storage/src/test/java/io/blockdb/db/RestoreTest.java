@@ -80,7 +80,7 @@ class RestoreTest {
         check(files);
         try (BlockDb db = BlockDb.open(Workload.ROOT, options(files))) {
             db.put("more".getBytes(UTF_8), "1".getBytes(UTF_8));
-            assertEquals(report.blocks() + 1, db.checkpoint().treeSize());
+            assertEquals(report.blocks() + 2, db.checkpoint().treeSize(), "the break, and the write");
         }
 
         assertEquals(

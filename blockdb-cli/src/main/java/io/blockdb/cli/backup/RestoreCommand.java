@@ -54,6 +54,7 @@ import picocli.CommandLine.Parameters;
             "",
             "A continuous backup is named as in [backup] url of the server. With --at the new database is",
             "read-only, because a write would fork the ledger. Values that were erased later stay erased.",
+            "Later holds, longer periods, revoked rights and retired keys are carried over, and listed.",
             "An interrupted restore continues when you run it again. --salvage and --drop-unsigned list what they",
             "leave out in LOST.jsonl of the new database. If the file of --backup-key lacks a newer key, --salvage and",
             "--at restore what it opens.",
@@ -83,7 +84,10 @@ public final class RestoreCommand extends SentenceCommand {
             Column.number("lost_entries", ""),
             Column.number("lost_values", ""),
             Column.number("damaged_objects", ""),
-            new Column("missing_backup_keys", "", Column.Kind.OBJECT));
+            new Column("missing_backup_keys", "", Column.Kind.OBJECT),
+            new Column("protections_carried", "", Column.Kind.OBJECT),
+            new Column("protections_left_out", "", Column.Kind.OBJECT),
+            Column.flag("no_admin", ""));
 
     @Parameters(index = "0", paramLabel = "BACKUP", description = "The directory of the backup, or s3://BUCKET/PREFIX.")
     private Path backup;
@@ -109,6 +113,12 @@ public final class RestoreCommand extends SentenceCommand {
     @Option(names = "--drop-unsigned", description = "Leave out the newest blocks if --key has not signed them.")
     private boolean dropUnsigned;
 
+    @Option(
+            names = ProtectionAdvice.SKIP,
+            description =
+                    "With --at or --salvage: only list the later holds, periods, revocations and changes of keys.")
+    private boolean skipProtections;
+
     @Mixin
     private BackupKeys keys;
 
@@ -118,6 +128,9 @@ public final class RestoreCommand extends SentenceCommand {
         root().requireDirectory("restore", "restore on the machine of the new database, then start the server on it");
         if (session().shared() != null) {
             throw new UsageException("the session has a database open: leave the session to restore another one");
+        }
+        if (skipProtections && at == null && !salvage) {
+            throw new UsageException(ProtectionAdvice.SKIP + " needs --at or --salvage: no other restore carries any");
         }
         BackupLocation place = BackupLocation.of(spec(), backup);
         Path directory = root().directory();
@@ -196,7 +209,8 @@ public final class RestoreCommand extends SentenceCommand {
                 keys.verifiers(),
                 until == null || until.isTime() ? null : until.moment(),
                 until != null && until.isTime() ? until.moment() : null,
-                mode());
+                mode(),
+                !skipProtections);
         RestoreResult result = restore(
                 directory,
                 bar -> ContinuousBackup.restore(
@@ -256,6 +270,8 @@ public final class RestoreCommand extends SentenceCommand {
         } else {
             warnOfFork(newest);
         }
+        ProtectionAdvice.of(result, directory, keys.hasSigners() && !skipProtections)
+                .forEach(messages()::note);
         if (report.unfinished()) {
             messages()
                     .note(
@@ -305,6 +321,13 @@ public final class RestoreCommand extends SentenceCommand {
                 out().line("Left out missing or damaged time stamps. "
                         + Text.printable(directory.resolve(RestoreResult.LOST).toString()) + " lists them");
             }
+            if (result != null) {
+                printList(
+                        "Carried over from later blocks:", result.protections().carried());
+                printList(
+                        "In later blocks, but NOT carried over:",
+                        result.protections().leftOut());
+            }
         }
         keys.notes(reports).forEach(messages()::note);
         if (result != null) {
@@ -312,12 +335,24 @@ public final class RestoreCommand extends SentenceCommand {
         } else {
             warnOfFork("a copy has only the blocks from before it was made");
         }
+        if (!detached) {
+            messages().note(ProtectionAdvice.ERASURE_WAITS);
+        }
         if (reports.size() > 1) {
             messages().note("a server on this directory needs --shards " + reports.size());
         }
         if (!reports.get(0).withKeys()) {
             SigningAdvice.of(directory, reports.size(), result != null && result.isReadOnly(), detached)
                     .forEach(messages()::note);
+        }
+    }
+
+    private void printList(String heading, List<String> sentences) throws IOException {
+        if (!sentences.isEmpty()) {
+            out().line(heading);
+        }
+        for (String sentence : sentences) {
+            out().line("  " + Text.printable(sentence));
         }
     }
 
@@ -341,7 +376,10 @@ public final class RestoreCommand extends SentenceCommand {
                     result.lostEntries(),
                     result.lostValues(),
                     result.damagedObjects(),
-                    result.missingKeys()));
+                    result.missingKeys(),
+                    result.protections().carried(),
+                    result.protections().leftOut(),
+                    result.protections().noAdmin()));
         }
         try (Rows rows = Rows.object(out(), columns, false)) {
             rows.add(cells.toArray());

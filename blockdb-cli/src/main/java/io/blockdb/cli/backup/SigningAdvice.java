@@ -10,10 +10,15 @@ import java.util.List;
 final class SigningAdvice {
     private SigningAdvice() {}
 
+    /** The beginning of a command that works on a directory. */
+    static String commandFor(Path directory) {
+        String path = Text.printable(directory.toString());
+        return "blockdb-cli -d " + (path.contains(" ") ? '"' + path + '"' : path);
+    }
+
     /** For a directory that a restore has filled from a backup without private keys. */
     static List<String> of(Path directory, int shards, boolean readOnly, boolean detached) throws IOException {
-        String path = Text.printable(directory.toString());
-        String here = "blockdb-cli -d " + (path.contains(" ") ? '"' + path + '"' : path);
+        String here = commandFor(directory);
         String lacks = "the backup has no private key, so nothing new is signed. "
                 + (readOnly ? "That matters only after you have deleted PAST. " : "");
         if (detached) {

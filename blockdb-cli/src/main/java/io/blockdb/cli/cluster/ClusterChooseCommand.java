@@ -67,6 +67,13 @@ final class ClusterChooseCommand extends BaseCommand {
             Path kept = MemberFiles.giveUpHistory(directory);
             out().line("This server's history is now in " + Text.printable(kept.toString()));
             out().line("Start the server with --peers or --join. It copies the other history");
+            String path = Text.printable(kept.toString());
+            messages()
+                    .note("the other history lacks the erasures, holds and revoked rights of this one. 'blockdb-cli -d "
+                            + (path.contains(" ") ? '"' + path + '"' : path)
+                            + " cluster compare WINNER' prints the commands that repeat them."
+                            + " WINNER is a data directory with the other history");
+            messages().note("if the continuous backup has this history, give the servers another backup.url");
             messages().note("erasures do not overwrite values in that directory: move it away, or delete it");
         }
         return ExitCode.DONE;

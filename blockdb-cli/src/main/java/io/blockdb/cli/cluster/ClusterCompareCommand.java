@@ -12,6 +12,7 @@ import io.blockdb.db.LedgerEntries;
 import io.blockdb.db.LedgerFork;
 import io.blockdb.db.Options;
 import io.blockdb.proof.ShardLayout;
+import io.blockdb.text.Text;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -29,7 +30,8 @@ import picocli.CommandLine.Parameters;
             "",
             "Without OTHER, it lists what this directory holds beyond the history that its",
             "server has met. With OTHER, it lists the entries of both after their last common",
-            "block. The servers may run meanwhile.",
+            "block. The servers may run meanwhile. Notes give the commands that repeat the",
+            "erasures, holds, longer periods, revoked rights and retired keys of each side.",
             "",
             "Exit code 1: entries differ, or a shard could not be compared.",
             "",
@@ -110,8 +112,7 @@ final class ClusterCompareCommand extends RecordsCommand {
     }
 
     /** Returns the number of entries. */
-    private static long list(Rows rows, String history, long shard, BlockDb ledger, LedgerFork fork)
-            throws IOException {
+    private long list(Rows rows, String history, long shard, BlockDb ledger, LedgerFork fork) throws IOException {
         long count = 0;
         try (LedgerEntries entries = fork.entries(ledger.engine())) {
             for (; entries.next(); count++) {
@@ -130,6 +131,8 @@ final class ClusterCompareCommand extends RecordsCommand {
                         entries.isDelete() ? null : entries.value());
             }
         }
+        String condition = "if you give up " + (history.equals("this") ? "this" : "the other") + " history, run '";
+        fork.protections(ledger, command -> messages().note(condition + Text.printable(command) + "'"));
         return count;
     }
 }

@@ -58,6 +58,9 @@ public final class SystemTables {
             BREAKS,
             STATE);
 
+    /** The author of the entries that a restore adds. No principal has such an id. */
+    public static final String RESTORE_AUTHOR = "restore";
+
     public static final int REQUEST_ID_LENGTH_MAX = 128;
 
     /**

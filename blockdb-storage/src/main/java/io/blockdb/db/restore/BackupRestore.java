@@ -16,11 +16,11 @@ import io.blockdb.db.backup.SignatureAudit;
 import io.blockdb.db.backup.TimeStampCopier;
 import io.blockdb.db.format.AnchorFormat;
 import io.blockdb.db.format.BackupFormat;
+import io.blockdb.db.format.BreaksFile;
 import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.format.FileCopies;
 import io.blockdb.db.format.KnownBackups;
 import io.blockdb.db.format.MemberList;
-import io.blockdb.db.repair.DatabaseRepair;
 import io.blockdb.db.signing.CheckpointSignatures;
 import io.blockdb.io.FileSystem;
 import io.blockdb.ledger.DivergedException;
@@ -29,6 +29,7 @@ import io.blockdb.ledger.LedgerCopy;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.CheckpointVerifier;
 import io.blockdb.proof.ProofException;
+import io.blockdb.proof.ShardLayout;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -56,11 +57,16 @@ public final class BackupRestore {
     private final Path target;
     private final Options options;
     private final @Nullable CheckpointVerifier trusted;
-    private final DatabaseRepair.Opener opener;
+    private final RestoredLedger.Opener opener;
     private final CopyProgress progress;
     private final FileSystem fileSystem;
     private final FileCopies copies;
     private final RestoreTarget place;
+
+    /** A copy loses only unsigned blocks, so their protections are listed and never carried. */
+    private final ProtectionCarrier protections = new ProtectionCarrier(false, true);
+
+    private @Nullable ShardLayout layout;
     private long bytesDone;
     private long bytesTotal;
 
@@ -73,7 +79,7 @@ public final class BackupRestore {
             Path target,
             Options options,
             @Nullable CheckpointVerifier trusted,
-            DatabaseRepair.Opener opener,
+            RestoredLedger.Opener opener,
             CopyProgress progress) {
         this.backup = backup.toAbsolutePath().normalize();
         this.target = target.toAbsolutePath().normalize();
@@ -162,8 +168,16 @@ public final class BackupRestore {
             damaged = lost.damagedObjects();
         }
         MemberList.copy(fileSystem, from.root(), temporary);
-        opener.openAndClose(temporary, options.withCheckpointAtClose(false));
         End end = copied.end;
+        long now = options.environment().clock().micros();
+        try (RestoredLedger ledger = opener.open(temporary, options.withCheckpointAtClose(false))) {
+            layout = ledger.layout();
+            if (end.blocks() < head.blocks()) {
+                protections.survey(ledger);
+                protections.carryInto(ledger, now);
+            }
+        }
+        place.recordBreak(temporary, BreaksFile.read(fileSystem, from.root()), end, now);
         return new RestoreResult(
                 new BucketReport(
                         List.of(report),
@@ -176,7 +190,15 @@ public final class BackupRestore {
                         0),
                 head.entries() - end.entries(),
                 0,
-                damaged);
+                damaged,
+                List.of(),
+                protections.report());
+    }
+
+    /** After {@link #copy}: the shards that the ledger names, or null. */
+    @Nullable
+    ShardLayout layout() {
+        return layout;
     }
 
     private Copied copyAll(DataDirectory from, Path temporary, BackupFormat.Content content) throws IOException {
@@ -206,7 +228,8 @@ public final class BackupRestore {
             throws IOException {
         place.clear();
         try (Ledger source = read(from, content.head());
-                LedgerRestoreWriter writer = new LedgerRestoreWriter(temporary, options, blocks - 1, Long.MAX_VALUE);
+                LedgerRestoreWriter writer =
+                        new LedgerRestoreWriter(temporary, options, blocks - 1, Long.MAX_VALUE, protections);
                 LossReport losses = new LossReport(fileSystem, temporary)) {
             writer.takeAll(source, losses, this::progress);
             if (losses.lostValues() > 0) {

@@ -11,10 +11,12 @@ import io.blockdb.db.BackupRefusedException;
 import io.blockdb.db.BucketReport;
 import io.blockdb.db.CopyProgress;
 import io.blockdb.db.OpenPart;
+import io.blockdb.db.Operation;
 import io.blockdb.db.Options;
 import io.blockdb.db.RestoreReport;
 import io.blockdb.db.RestoreRequest;
 import io.blockdb.db.RestoreResult;
+import io.blockdb.db.TransactionOutcome;
 import io.blockdb.db.backup.BucketAudit;
 import io.blockdb.db.backup.BucketFiles;
 import io.blockdb.db.backup.BucketFormat.End;
@@ -45,10 +47,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * Creates a data directory from a continuous backup. It writes the ledgers while {@link BucketAudit} reads them, builds
  * their indexes, and moves them into place when all is proved. If it may drop blocks, it first reads the backup
- * once to find where to end.
+ * once to find where to end. If it leaves blocks out, it carries their protections into the ledgers at the end.
  *
  * <p>Crashes: a file in the temporary directory says which steps the ledgers there have. The next run with the same
- * request checks these ledgers, and reads on. If that fails, or if it may drop blocks, it starts again.
+ * request checks these ledgers, and reads on. If that fails, if it may drop blocks, or if the last run had begun to
+ * carry protections, it starts again.
  *
  * <p>Threading: one thread.
  */
@@ -64,7 +67,7 @@ public final class BucketRestore implements BucketAudit.Receiver {
     private final Path temporary;
     private final Options options;
     private final FileSystem fileSystem;
-    private final Opener opener;
+    private final RestoredLedger.Opener opener;
     private final Consumer<String> notes;
     private final List<LedgerRestoreWriter> ledgers = new ArrayList<>();
 
@@ -91,23 +94,14 @@ public final class BucketRestore implements BucketAudit.Receiver {
      * @param layout null if it is no shard
      * @param parts those of transactions that have not ended
      */
-    public record ShardState(@Nullable ShardLayout layout, List<OpenPart> parts) {}
-
-    /** What needs the restored ledgers as databases. */
-    public interface Opener {
-        /** Opens one, which builds its index and overwrites erased values. */
-        ShardState openAndClose(Path directory, Options options) throws IOException;
-
-        /** Ends the open parts of a shard whose transactions have ended in their home. */
-        void endDecidedParts(Path shard, Path home, Options options) throws IOException;
-    }
+    private record ShardState(@Nullable ShardLayout layout, List<OpenPart> parts) {}
 
     public BucketRestore(
             BucketObjects objects,
             RestoreRequest request,
             Path directory,
             Options options,
-            Opener opener,
+            RestoredLedger.Opener opener,
             Consumer<String> notes) {
         this.objects = objects;
         this.fileSystem = options.environment().fileSystem();
@@ -145,7 +139,6 @@ public final class BucketRestore implements BucketAudit.Receiver {
         if (result.isReadOnly()) {
             DataDirectory.markAsPast(fileSystem, temporary);
         }
-        delete(PROGRESS);
         fileSystem.syncDirectory(temporary);
         target.finish();
         return result;
@@ -197,10 +190,15 @@ public final class BucketRestore implements BucketAudit.Receiver {
         prepare(first, goal.shards().size());
         try (LossReport lost = new LossReport(fileSystem, temporary)) {
             losses = lost;
-            BucketReport report = copy(audit, first, goal, cut, lost);
+            ProtectionCarrier protections = new ProtectionCarrier(
+                    request.laterProtections(), !request.trusted().isEmpty());
+            BucketReport report = copy(audit, first, goal, cut, lost, protections);
             List<ShardState> states = new ArrayList<>();
             for (int shard = 0; shard < ledgers.size(); shard++) {
-                states.add(opener.openAndClose(place(shard), options));
+                try (RestoredLedger ledger = opener.open(place(shard), options)) {
+                    states.add(new ShardState(ledger.layout(), ledger.openParts()));
+                    protections.survey(ledger);
+                }
                 if (!check(states.get(shard), shard, report.ledgers())) {
                     return null;
                 }
@@ -217,24 +215,41 @@ public final class BucketRestore implements BucketAudit.Receiver {
             for (CorruptionException object : damage) {
                 lost.object(object);
             }
-            RestoreResult result = lost.result(report, missingKeys.ids());
-            if (result.isReadOnly()) {
-                endDecidedParts(states);
-            }
-            return result;
+            return protect(lost.result(report, missingKeys.ids()), states, protections);
         }
     }
 
-    /** A read of a locked key ends the part first if its home has decided. In a read-only database it could not. */
-    private void endDecidedParts(List<ShardState> states) throws IOException {
+    /** Writes to the ledgers only if they differ from the original ones anyway. */
+    private RestoreResult protect(RestoreResult result, List<ShardState> states, ProtectionCarrier protections)
+            throws IOException {
+        delete(PROGRESS);
+        long now = options.environment().clock().micros();
         for (int shard = 0; shard < states.size(); shard++) {
-            ShardState state = states.get(shard);
-            for (LedgerId home :
-                    state.parts().stream().map(OpenPart::home).distinct().toList()) {
-                opener.endDecidedParts(
-                        place(shard),
-                        place(Objects.requireNonNull(state.layout()).shardOf(home)),
-                        options);
+            if (result.isReadOnly()) {
+                try (RestoredLedger ledger = opener.open(place(shard), options)) {
+                    endDecidedParts(ledger, states.get(shard));
+                    protections.carryInto(ledger, now);
+                }
+            }
+            LedgerId id = result.report().ledgers().get(shard).ledgerId();
+            target.recordBreak(
+                    place(shard), protections.thefts(id), ledgers.get(shard).end(), now);
+        }
+        return result.isReadOnly() ? result.with(protections.report()) : result;
+    }
+
+    /** A read of a locked key ends the part first if its home has decided. In a read-only database it could not. */
+    private void endDecidedParts(RestoredLedger ledger, ShardState state) throws IOException {
+        for (LedgerId id : state.parts().stream().map(OpenPart::home).distinct().toList()) {
+            Path place = place(Objects.requireNonNull(state.layout()).shardOf(id));
+            try (RestoredLedger home = opener.open(place, options.withReadOnly(true))) {
+                for (OpenPart part : state.parts()) {
+                    TransactionOutcome outcome = part.home().equals(id) ? home.outcome(part.transaction()) : null;
+                    if (outcome != null) {
+                        long decision = outcome.committed() ? outcome.sequence() : Operation.EndPart.ABORTED;
+                        ledger.write(List.of(new Operation.EndPart(part.transaction(), decision)));
+                    }
+                }
             }
         }
     }
@@ -274,7 +289,13 @@ public final class BucketRestore implements BucketAudit.Receiver {
         }
     }
 
-    private BucketReport copy(BucketAudit audit, long first, Point goal, @Nullable Point cut, LossReport lost)
+    private BucketReport copy(
+            BucketAudit audit,
+            long first,
+            Point goal,
+            @Nullable Point cut,
+            LossReport lost,
+            ProtectionCarrier protections)
             throws IOException {
         audit.aimAt(goal);
         listed.addAll(goal.ends());
@@ -285,7 +306,11 @@ public final class BucketRestore implements BucketAudit.Receiver {
                         ? cut.ends().get(shard).blocks() - 1
                         : Objects.requireNonNullElse(request.height(), Long.MAX_VALUE);
                 ledgers.add(new LedgerRestoreWriter(
-                        place(shard), options, last, Objects.requireNonNullElse(request.time(), Long.MAX_VALUE)));
+                        place(shard),
+                        options,
+                        last,
+                        Objects.requireNonNullElse(request.time(), Long.MAX_VALUE),
+                        protections));
                 ledgers.get(shard).resume(audit, shard);
             }
             BucketReport whole = audit.read(first, isStrict(), this);
@@ -355,10 +380,7 @@ public final class BucketRestore implements BucketAudit.Receiver {
                 listed.get(shard),
                 block.header().height(),
                 block.header().firstSequence());
-        for (int i = 0; i < block.entryCount(); i++) {
-            lost.entry(shard, block, i);
-            ledgers.get(shard).takeUnproved(block.leaf(i));
-        }
+        ledgers.get(shard).takeUnproved(shard, block, lost);
         listed.set(shard, End.after(block));
     }
 

@@ -10,7 +10,6 @@ import io.blockdb.db.RestoreReport;
 import io.blockdb.db.backup.ShardCopy;
 import io.blockdb.db.format.BackupFormat;
 import io.blockdb.db.format.DataDirectory;
-import io.blockdb.db.repair.DatabaseRepair;
 import io.blockdb.io.FileSystem;
 import io.blockdb.proof.CheckpointVerifier;
 import io.blockdb.proof.ShardLayout;
@@ -33,23 +32,15 @@ public final class CutRestore {
     private final Options options;
     private final FileSystem fileSystem;
     private final List<CheckpointVerifier> trusted;
-    private final Opener opener;
+    private final RestoredLedger.Opener opener;
     private final CopyProgress progress;
-
-    /** Opens a restored ledger once, which rebuilds its index. */
-    @FunctionalInterface
-    public interface Opener {
-        /** Returns the shards that the ledger names, or null. */
-        @Nullable
-        ShardLayout openAndClose(Path directory, Options options) throws IOException;
-    }
 
     public CutRestore(
             Path backup,
             Path target,
             Options options,
             List<CheckpointVerifier> trusted,
-            Opener opener,
+            RestoredLedger.Opener opener,
             CopyProgress progress) {
         this.backup = backup;
         this.target = target;
@@ -93,6 +84,7 @@ public final class CutRestore {
             } catch (NoDatabaseException e) {
                 throw new BackupRefusedException(backup + " has lost the ledger of " + ShardCopy.name(shard), e);
             }
+            requirePlace(restores.get(shard).layout(), shards, shard);
             if (shard > 0) {
                 fileSystem.delete(to.resolve(BackupFormat.PART_NAME));
                 fileSystem.syncDirectory(to);
@@ -113,6 +105,18 @@ public final class CutRestore {
         }
     }
 
+    private void requirePlace(@Nullable ShardLayout layout, List<BackupFormat.Shard> shards, int shard)
+            throws BackupRefusedException {
+        LedgerId id = shards.get(shard).ledger().ledgerId();
+        if (layout == null
+                || layout.count() != shards.size()
+                || layout.shardOf(id) != shard
+                || !layout.ledger(0).equals(shards.get(0).ledger().ledgerId())) {
+            throw new BackupRefusedException(backup + " cannot be proved: ledger " + id
+                    + " does not say that it is shard " + shard + " of these " + shards.size());
+        }
+    }
+
     private BackupRestore restoreOf(List<BackupFormat.Shard> shards, int shard) {
         LedgerId id = shards.get(shard).ledger().ledgerId();
         CheckpointVerifier verifier = trusted.stream()
@@ -123,20 +127,10 @@ public final class CutRestore {
             throw new IllegalArgumentException(
                     "no key was given for shard " + shard + ", ledger " + id + "; each shard has its own keys");
         }
-        DatabaseRepair.Opener checking = (root, how) -> {
-            ShardLayout layout = opener.openAndClose(root, how);
-            if (layout == null
-                    || layout.count() != shards.size()
-                    || layout.shardOf(id) != shard
-                    || !layout.ledger(0).equals(shards.get(0).ledger().ledgerId())) {
-                throw new BackupRefusedException(backup + " cannot be proved: ledger " + id
-                        + " does not say that it is shard " + shard + " of these " + shards.size());
-            }
-        };
         long before = work(shards.subList(0, shard));
         long all = work(shards);
         return new BackupRestore(
-                backup, target, options, verifier, checking, (done, total) -> progress.done(before + done, all));
+                backup, target, options, verifier, opener, (done, total) -> progress.done(before + done, all));
     }
 
     /** Each byte is copied, and then proved. */

@@ -3,6 +3,7 @@ package io.blockdb.db.restore;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.db.Options;
+import io.blockdb.db.Planned;
 import io.blockdb.db.RestoreReport;
 import io.blockdb.db.backup.BucketAudit;
 import io.blockdb.db.backup.BucketErasures;
@@ -18,7 +19,9 @@ import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.format.FileCopies;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.rules.ErasuresTable;
+import io.blockdb.db.rules.HoldsTable;
 import io.blockdb.db.signing.CheckpointSignatures;
+import io.blockdb.io.Environment.Clock;
 import io.blockdb.io.FileSystem;
 import io.blockdb.io.SequenceSet;
 import io.blockdb.ledger.BlockEntry;
@@ -32,6 +35,7 @@ import io.blockdb.proof.EntryLeaf;
 import io.blockdb.proof.MerkleTree;
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,6 +47,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Writes one ledger of a backup into a new data directory, up to a height and a time. Of later blocks it
  * takes only the erasures of values that it has. They form new blocks, because a ledger must explain each missing value.
+ * A {@link ProtectionCarrier} sees all blocks.
  *
  * <p>Threading: one thread.
  */
@@ -62,11 +67,20 @@ final class LedgerRestoreWriter implements Closeable {
     private final BucketErasures erasures = new BucketErasures();
     private final SequenceSet erasedLater = new SequenceSet();
     private final SequenceSet erasedUnproved = new SequenceSet();
+    private final LiftedHolds holds = new LiftedHolds();
+    private final ProtectionCarrier protections;
+    private final Clock clock;
     private End end = End.NONE;
     private long erased;
     private long lostValues;
 
-    LedgerRestoreWriter(Path root, Options options, long lastHeight, long lastTime) throws IOException {
+    /** When the last unproved erasure was written. With an earlier time, its repetition could break a period. */
+    private long unprovedTime;
+
+    LedgerRestoreWriter(Path root, Options options, long lastHeight, long lastTime, ProtectionCarrier protections)
+            throws IOException {
+        this.protections = protections;
+        this.clock = options.environment().clock();
         this.fileSystem = options.environment().fileSystem();
         this.lastHeight = lastHeight;
         this.lastTime = lastTime;
@@ -138,6 +152,7 @@ final class LedgerRestoreWriter implements Closeable {
                 for (int i = 0; i < block.entryCount(); i++) {
                     if (!wants(block.header())) {
                         noteLater(BucketErasures.erasedBy(block.leaf(i)));
+                        noteHold(block, i, block.leaf(i));
                     } else if (block.saltLength(i) > 0 && !block.value(i).isErased()) {
                         values.present().put(values.first() + i, block.value(i));
                     }
@@ -153,6 +168,17 @@ final class LedgerRestoreWriter implements Closeable {
     private void note(LedgerBlock block, Values values) throws IOException {
         erased += erasures.add(List.of(block), values);
         end = End.after(block);
+        for (int i = 0; i < block.entryCount(); i++) {
+            EntryLeaf leaf = block.leaf(i);
+            noteHold(block, i, leaf);
+            protections.takeRestored(block, i, leaf);
+        }
+    }
+
+    private void noteHold(LedgerBlock block, int index, EntryLeaf leaf) throws CorruptionException {
+        if (leaf.isOf(SystemTables.HOLDS)) {
+            holds.note(HoldsTable.parse(leaf.key(), block.value(index).value()), !wants(block.header()));
+        }
     }
 
     /** Returns whether the ledger has the erased value, and no erasure for it yet. */
@@ -183,6 +209,7 @@ final class LedgerRestoreWriter implements Closeable {
             throw new IllegalArgumentException("the ledger began after that time, so there is nothing to restore");
         } else {
             appendErasures(entries, header.timestamp());
+            protections.takeLater(block);
         }
     }
 
@@ -193,10 +220,7 @@ final class LedgerRestoreWriter implements Closeable {
                 if (wants(block.header())) {
                     take(block, intactValues(block));
                 } else {
-                    for (int i = 0; i < block.entryCount(); i++) {
-                        losses.entry(0, block, i);
-                        takeUnproved(block.leaf(i));
-                    }
+                    takeUnproved(0, block, losses);
                 }
                 progress.accept(block.frameLength());
             }
@@ -206,7 +230,7 @@ final class LedgerRestoreWriter implements Closeable {
             throw damage;
         }
         explainMissing(0, false, losses);
-        ledger.sync();
+        complete();
     }
 
     /** A value may have been half overwritten when it was copied. */
@@ -222,12 +246,18 @@ final class LedgerRestoreWriter implements Closeable {
         return values;
     }
 
-    /** Notes the erasure that an entry of an unproved block may be. */
-    void takeUnproved(EntryLeaf leaf) {
-        long target = BucketErasures.erasedBy(leaf);
-        if (target >= 0 && target < end.entries()) {
-            erasedUnproved.add(target);
+    /** Lists the entries of an unproved block, and notes its erasures. */
+    void takeUnproved(int shard, LedgerBlock block, LossReport losses) throws IOException {
+        for (int i = 0; i < block.entryCount(); i++) {
+            losses.entry(shard, block, i);
+            long target = BucketErasures.erasedBy(block.leaf(i));
+            if (target >= 0 && target < end.entries()) {
+                erasedUnproved.add(target);
+                // A forged block must not date the ledger into the future.
+                unprovedTime = Math.max(unprovedTime, Math.min(block.header().timestamp(), clock.micros()));
+            }
         }
+        protections.takeUnproved(block);
     }
 
     /**
@@ -237,8 +267,7 @@ final class LedgerRestoreWriter implements Closeable {
      */
     void explainMissing(int shard, boolean obey, LossReport losses) throws IOException {
         SequenceSet missing = erasures.unexplained();
-        LongUnaryOperator next =
-                from -> Math.min(missing.next(from), obey ? erasedUnproved.next(from) : SequenceSet.NONE);
+        LongUnaryOperator next = from -> Math.min(missing.next(from), erasedUnproved.next(from));
         ledger.sync();
         List<BlockEntry> entries = new ArrayList<>();
         LedgerBlock block = null;
@@ -251,7 +280,9 @@ final class LedgerRestoreWriter implements Closeable {
             boolean present = leaf.saltLength() > 0
                     && !block.value(index).isErased()
                     && !erasures.kept().contains(sequence);
-            if ((present || missing.contains(sequence)) && erasedLater.add(sequence)) {
+            if (present && !obey) {
+                protections.ignoreErasure();
+            } else if ((present || missing.contains(sequence)) && erasedLater.add(sequence)) {
                 boolean lost = !erasedUnproved.contains(sequence);
                 if (lost) {
                     losses.value(shard, sequence, leaf);
@@ -260,26 +291,26 @@ final class LedgerRestoreWriter implements Closeable {
                 entries.add(erasure(sequence, leaf, lost ? LOST : UNPROVED));
             }
             if (entries.size() == ERASURES_PER_BLOCK) {
-                appendErasures(entries, 0);
+                appendErasures(entries, unprovedTime);
                 entries = new ArrayList<>();
             }
         }
-        appendErasures(entries, 0);
+        appendErasures(entries, unprovedTime);
     }
 
     private static BlockEntry erasure(long sequence, EntryLeaf erased, String reason) {
-        byte[] none = {};
         byte[] value = ErasuresTable.value(erased.table(), erased.key(), reason);
-        byte[] leaf = EntryLeaf.encode(
-                EntryLeaf.KIND_PUT,
-                none,
-                SystemTables.ERASURES,
-                SystemTables.erasureKey(sequence),
-                value,
-                none,
-                0,
-                false);
-        return entry(leaf, new StoredValue(value, none));
+        return own(Planned.system(SystemTables.ERASURES, SystemTables.erasureKey(sequence), value));
+    }
+
+    private static BlockEntry own(Planned entry) {
+        return entry.encode(SystemTables.RESTORE_AUTHOR.getBytes(StandardCharsets.UTF_8), false);
+    }
+
+    /** Follows the last erasure. */
+    private void complete() throws IOException {
+        append(holds.placeAgain().stream().map(LedgerRestoreWriter::own).toList(), 0);
+        ledger.sync();
     }
 
     void sync() throws IOException {
@@ -291,6 +322,15 @@ final class LedgerRestoreWriter implements Closeable {
     }
 
     private void appendErasures(List<BlockEntry> entries, long time) throws IOException {
+        List<BlockEntry> releases = new ArrayList<>();
+        for (BlockEntry erasure : entries) {
+            holds.liftFor(erasure.value().value()).forEach(release -> releases.add(own(release)));
+        }
+        append(releases, time);
+        append(entries, time);
+    }
+
+    private void append(List<BlockEntry> entries, long time) throws IOException {
         if (entries.isEmpty()) {
             return;
         }
@@ -319,12 +359,12 @@ final class LedgerRestoreWriter implements Closeable {
     }
 
     /**
-     * Syncs the ledger, and stores a checkpoint of its first blocks.
+     * Completes the ledger, and stores a checkpoint of its first blocks.
      *
      * @param whole what was proved of the ledger in the backup
      */
     RestoreReport finish(RestoreReport whole, @Nullable Checkpoint checkpoint) throws IOException {
-        ledger.sync();
+        complete();
         if (checkpoint != null) {
             if (checkpoint.treeSize() > end.blocks()
                     || !ledger.tree().rootAt(checkpoint.treeSize()).equals(checkpoint.root())

@@ -3,13 +3,17 @@ package io.blockdb.db.restore;
 import io.blockdb.base.LedgerId;
 import io.blockdb.db.BackupRefusedException;
 import io.blockdb.db.RestoreResult;
+import io.blockdb.db.backup.BucketFormat.End;
 import io.blockdb.db.format.BackupFormat;
+import io.blockdb.db.format.Break;
+import io.blockdb.db.format.BreaksFile;
 import io.blockdb.db.format.DataDirectory;
 import io.blockdb.io.FileSystem;
 import io.blockdb.ledger.Ledger;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -89,6 +93,19 @@ final class RestoreTarget {
             deleteBelow(temporary.resolve(directory), directory, wanted);
         }
         deleteAll(temporary.resolve(RestoreResult.LOST));
+        BreaksFile.write(fileSystem, temporary, List.of());
+    }
+
+    /**
+     * Leaves the break of this restore beside a ledger. No restore can know whether the original has written later blocks.
+     *
+     * @param earlier breaks that the backup knows, and that the restored blocks lack
+     * @param survived the end of the blocks that are those of the original
+     */
+    void recordBreak(Path ledgerRoot, List<Break> earlier, End survived, long now) throws IOException {
+        List<Break> all = new ArrayList<>(earlier);
+        all.add(new Break(Break.Kind.RESTORED, survived.blocks(), survived.time(), now, "", "", ""));
+        BreaksFile.write(fileSystem, ledgerRoot, all);
     }
 
     /** Marks the directory as temporary, and deletes all that an earlier run has restored. */

@@ -64,7 +64,7 @@ public final class CredentialsTable extends SystemTable {
         return (principal + "/").getBytes(StandardCharsets.US_ASCII);
     }
 
-    static boolean isPassword(byte[] key) {
+    public static boolean isPassword(byte[] key) {
         return PASSWORD.equals(PrincipalsTable.afterId(key));
     }
 

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /** {@code _holds}: the legal holds, keyed by name. A hold does not change until it is released. */
 public final class HoldsTable extends SystemTable {
     /** Each erasure is compared with all holds that stand. */
-    private static final int STANDING_MAX = 1000;
+    public static final int STANDING_MAX = 1000;
 
     private static final String ACTIVE = "active";
     private static final String RELEASED = "released";
@@ -42,7 +42,8 @@ public final class HoldsTable extends SystemTable {
             return table.equals(other.table) && Arrays.equals(prefix, other.prefix);
         }
 
-        byte[] value() {
+        /** Encodes the entry's value. */
+        public byte[] value() {
             return SystemTables.json(out -> {
                 out.writeStringField("table", table.toString());
                 out.writeStringField("prefix", Base64.getEncoder().encodeToString(prefix));

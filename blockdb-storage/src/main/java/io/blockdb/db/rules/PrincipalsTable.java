@@ -74,7 +74,7 @@ public final class PrincipalsTable extends SystemTable {
     }
 
     /** The id at the beginning of a key. The key must have one. */
-    static String idIn(byte[] key) {
+    public static String idIn(byte[] key) {
         return new String(key, 0, ID_LENGTH, StandardCharsets.ISO_8859_1);
     }
 

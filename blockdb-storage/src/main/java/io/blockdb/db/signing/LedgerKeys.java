@@ -31,7 +31,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A later key may sign only when a verifier can follow the change: a checkpoint signed by an older key must cover
  * its entry. If the older keys are lost, no such checkpoint can exist. Then the batch that adds the key also retires
- * all others, which shows that verifiers had to be given the new key directly.
+ * all others, which shows that verifiers had to be given the new key directly. A restore repeats
+ * changes of keys whose handover is in the blocks that it has left out, so the keys that it leaves active need none.
  *
  * <p>Threading: immutable.
  */
@@ -43,7 +44,11 @@ final class LedgerKeys {
     /** The sequences of the entries that the keys were made from. */
     private final List<Long> sequences;
 
-    private LedgerKeys(List<LedgerKey> keys, Set<String> own, String node, List<Long> sequences) {
+    /** The last of them that a restore has written, or -1. */
+    private final long restored;
+
+    private LedgerKeys(List<LedgerKey> keys, Set<String> own, String node, List<Long> sequences, long restored) {
+        this.restored = restored;
         this.sequences = sequences;
         this.keys = keys;
         this.own = own;
@@ -68,15 +73,29 @@ final class LedgerKeys {
         }
         entries.sort(Comparator.comparingLong(Entry::sequence));
         List<Long> sequences = entries.stream().map(Entry::sequence).toList();
-        List<LedgerKey> keys =
-                before != null && before.sequences.equals(sequences) ? before.keys : parse(open.ledger(), entries);
+        LedgerKeys same = before != null && before.sequences.equals(sequences) ? before : null;
+        List<LedgerKey> keys = same != null ? same.keys : parse(open.ledger(), entries);
+        long restored = same != null ? same.restored : lastOfRestore(open.ledger(), sequences);
         Set<String> own = new HashSet<>();
         for (LedgerKey key : keys) {
             if (key.active() && owner.owns(key)) {
                 own.add(key.key().keyId());
             }
         }
-        return new LedgerKeys(keys, own, node, sequences);
+        return new LedgerKeys(keys, own, node, sequences, restored);
+    }
+
+    /** The first entry is that of block 0, which no restore writes. */
+    private static long lastOfRestore(Ledger ledger, List<Long> sequences) throws IOException {
+        for (int i = sequences.size() - 1; i > 0; i--) {
+            long sequence = sequences.get(i);
+            LedgerBlock block = ledger.blockOfSequence(sequence);
+            EntryLeaf leaf = block.leaf((int) (sequence - block.header().firstSequence()));
+            if (leaf.author().equals(SystemTables.RESTORE_AUTHOR)) {
+                return sequence;
+            }
+        }
+        return -1;
     }
 
     private static List<LedgerKey> parse(Ledger ledger, List<Entry> entries) throws IOException {
@@ -213,7 +232,8 @@ final class LedgerKeys {
      * @param signedSize size of the newest signed tree, or 0
      */
     boolean maySign(LedgerKey key, long signedSize) {
-        return key.active() && (key.height() == 0 || signedSize > key.height() || replacesLost(key));
+        return key.active()
+                && (key.height() == 0 || signedSize > key.height() || key.sequence() <= restored || replacesLost(key));
     }
 
     /** Whether the block that added the key retired all older keys, which means that they were lost. */

@@ -1,0 +1,52 @@
+package io.blockdb.cli.backup;
+
+import io.blockdb.db.RestoreResult;
+import io.blockdb.db.results.ProtectionReport;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/** What the operator does about protections after a restore. {@code WaysBackTest} runs the commands in these sentences. */
+final class ProtectionAdvice {
+    static final String SKIP = "--skip-later-protections";
+
+    static final String ERASURE_WAITS =
+            "tables with --erase-after erase nothing for now, because a hold or a longer period"
+                    + " may be lost. Once the server runs, an admin checks both, and runs 'blockdb-cli --url URL erase --resume'";
+
+    private ProtectionAdvice() {}
+
+    /** @param onlySigned whether the given keys have decided what is carried */
+    static List<String> of(RestoreResult result, Path directory, boolean onlySigned) {
+        ProtectionReport report = result.protections();
+        List<String> notes = new ArrayList<>();
+        if (!report.carried().isEmpty()) {
+            notes.add("check what was carried over. If an intruder has made those changes, restore into a new directory"
+                    + " with " + SKIP);
+        }
+        if (!report.leftOut().isEmpty()) {
+            notes.add("before clients connect, repeat those of your changes that were not carried over"
+                    + (onlySigned && result.lostEntries() > 0
+                            ? ". No signature proves their blocks. If you know that they are yours, restore into a new"
+                                    + " directory without --key, which takes them"
+                            : ""));
+        }
+        if (result.lostEntries() > 0 && result.damagedObjects() > 0) {
+            notes.add(
+                    "blocks that the backup has lost may have had erasures, holds, revoked rights and changes of keys."
+                            + " Repeat those");
+        }
+        if (report.keysChanged()) {
+            notes.add("use the private keys that you saved last. The retired keys end at another"
+                    + " block now, so give everybody a new key list");
+        }
+        if (report.noAdmin()) {
+            String here = SigningAdvice.commandFor(directory);
+            notes.add(
+                    "no admin can log in any more. After you have deleted PAST, and before you start the server, run '"
+                            + here + " auth add-principal NAME --role admin' and '" + here
+                            + " auth token create NAME'");
+        }
+        return notes;
+    }
+}

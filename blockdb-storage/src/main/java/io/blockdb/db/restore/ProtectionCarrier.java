@@ -1,0 +1,200 @@
+package io.blockdb.db.restore;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.blockdb.access.Account;
+import io.blockdb.access.ApiToken;
+import io.blockdb.base.CorruptionException;
+import io.blockdb.base.LedgerId;
+import io.blockdb.base.TableName;
+import io.blockdb.db.LockedException;
+import io.blockdb.db.OpenPart;
+import io.blockdb.db.Operation;
+import io.blockdb.db.RefusedException;
+import io.blockdb.db.format.Break;
+import io.blockdb.db.format.SystemTables;
+import io.blockdb.db.results.ProtectionReport;
+import io.blockdb.db.rules.CredentialsTable;
+import io.blockdb.db.rules.HoldsTable;
+import io.blockdb.db.rules.PrincipalsTable;
+import io.blockdb.ledger.LedgerBlock;
+import io.blockdb.proof.EntryLeaf;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Carries the protections of the blocks that a restore leaves out into the restored ledgers, and lists those that it must
+ * not carry. It gets all blocks, then {@linkplain #survey surveys} each ledger, and then {@linkplain #carryInto writes} to
+ * each. It writes ordinary batches, so the rules of the ledger judge them.
+ *
+ * <p>Threading: one thread.
+ */
+final class ProtectionCarrier {
+    private final boolean carriesProved;
+    private final boolean carriesUnproved;
+
+    /** The keys of the principals, tokens and passwords that the restored blocks have in use. */
+    private final Set<String> inUse = new HashSet<>();
+
+    private final LaterProtections toCarry = new LaterProtections(inUse);
+    private final LaterProtections toList = new LaterProtections(inUse);
+    private final Set<TableName> tables = new HashSet<>();
+    private final Map<String, String> names = new HashMap<>();
+
+    /** A set, because all shards have the same holds and periods. */
+    private final Set<String> carried = new LinkedHashSet<>();
+
+    private final Set<String> leftOut = new LinkedHashSet<>();
+    private long ignoredErasures;
+    private boolean hadAdmin;
+    private boolean hasAdmin;
+    private boolean keysChanged;
+
+    /**
+     * @param wanted false to list all protections, and carry none
+     * @param needsSignatures whether the caller has given keys. Without them, intact hashes are all that proves any block
+     */
+    ProtectionCarrier(boolean wanted, boolean needsSignatures) {
+        this.carriesProved = wanted;
+        this.carriesUnproved = wanted && !needsSignatures;
+    }
+
+    /** Takes an entry of a restored block. */
+    void takeRestored(LedgerBlock block, int index, EntryLeaf leaf) throws CorruptionException {
+        if (leaf.isOf(SystemTables.CREDENTIALS) && CredentialsTable.isPassword(leaf.key())) {
+            noteUse(leaf.key(), true);
+        } else if (leaf.isOf(SystemTables.PRINCIPALS)) {
+            byte[] key = leaf.key();
+            if (PrincipalsTable.isPrincipal(key)) {
+                noteUse(
+                        key,
+                        PrincipalsTable.principal(key, block.value(index).value())
+                                .active());
+            } else if (PrincipalsTable.tokenOf(key) != null) {
+                noteUse(
+                        key,
+                        PrincipalsTable.token(key, block.value(index).value()).active());
+            }
+        }
+    }
+
+    private void noteUse(byte[] key, boolean active) {
+        if (active) {
+            inUse.add(new String(key, UTF_8));
+        } else {
+            inUse.remove(new String(key, UTF_8));
+        }
+    }
+
+    /** Takes a proved block after the restored ones. */
+    void takeLater(LedgerBlock block) throws CorruptionException {
+        (carriesProved ? toCarry : toList).add(block);
+    }
+
+    /** Takes a block that follows a gap, or is not signed. */
+    void takeUnproved(LedgerBlock block) throws CorruptionException {
+        (carriesUnproved ? toCarry : toList).add(block);
+    }
+
+    /** Counts a value that is restored although an unproved block erases it. */
+    void ignoreErasure() {
+        ignoredErasures++;
+    }
+
+    void survey(RestoredLedger ledger) throws IOException {
+        ledger.tables().forEach(table -> tables.add(table.name()));
+        for (Account account : ledger.accounts()) {
+            names.put(account.principal().id(), account.principal().name());
+            hadAdmin |= account.principal().isAdmin();
+        }
+    }
+
+    /**
+     * The parts of decided transactions must have ended before, because they may change holds and periods.
+     *
+     * @param now in microseconds since the Unix epoch
+     */
+    void carryInto(RestoredLedger ledger, long now) throws IOException {
+        for (ProtectionPlan.Step step : ProtectionPlan.of(ledger, toCarry, tables, names)) {
+            try {
+                if (!step.batch().isEmpty()) {
+                    write(ledger, step.batch());
+                }
+                carried.add(step.sentence());
+                keysChanged |= step.batch().stream().anyMatch(Operation.RetireKey.class::isInstance);
+            } catch (RefusedException e) {
+                leftOut.add(step.sentence() + ": " + e.getMessage());
+            }
+        }
+        for (ProtectionPlan.Step step : ProtectionPlan.of(ledger, toList, tables, names)) {
+            (step.batch().isEmpty() ? carried : leftOut).add(step.sentence());
+        }
+        for (Account account : ledger.accounts()) {
+            hasAdmin |= account.principal().isAdmin() && canLogIn(ledger, account, now);
+        }
+    }
+
+    /** Aborts the parts that are in the way. Their home has not decided them, and now nobody can commit them. */
+    private static void write(RestoredLedger ledger, List<Operation> batch) throws IOException {
+        for (; ; ) {
+            try {
+                ledger.write(batch);
+                return;
+            } catch (LockedException e) {
+                OpenPart part = e.holder();
+                if (part == null) {
+                    throw e;
+                }
+                ledger.write(List.of(new Operation.EndPart(part.transaction(), Operation.EndPart.ABORTED)));
+            }
+        }
+    }
+
+    private static boolean canLogIn(RestoredLedger ledger, Account account, long now) throws IOException {
+        String id = account.principal().id();
+        for (String credential : ledger.credentials(id).keySet()) {
+            String tokenId = PrincipalsTable.tokenOf(credential.getBytes(UTF_8));
+            ApiToken token = tokenId == null ? null : ledger.token(id, tokenId);
+            if (token == null || !token.isExpired(now)) {
+                return true;
+            }
+        }
+        return account.group() != null;
+    }
+
+    /** The thefts of a ledger's keys. They wait beside it as all breaks do, and so need no level. */
+    List<Break> thefts(LedgerId ledger) {
+        return toCarry.thefts.values().stream()
+                .filter(theft -> theft.source().ledger().equals(ledger))
+                .map(LaterProtections.Change::state)
+                .toList();
+    }
+
+    private String sentence(LaterProtections.Change<Break> theft) {
+        return "key " + theft.state().subject() + " is marked as stolen"
+                + theft.source().text(names);
+    }
+
+    ProtectionReport report() {
+        toCarry.thefts.values().forEach(theft -> carried.add(sentence(theft)));
+        toList.thefts.values().forEach(theft -> leftOut.add(sentence(theft)));
+        for (LaterProtections later : List.of(toCarry, toList)) {
+            if (later.omitsHolds) {
+                leftOut.add("further holds that were placed and released later: at most " + HoldsTable.STANDING_MAX
+                        + " can stand");
+            }
+            if (later.unreadable != null) {
+                leftOut.add("entries of " + later.unreadable + " that this release cannot read");
+            }
+        }
+        if (ignoredErasures > 0) {
+            leftOut.add(ignoredErasures == 1 ? "1 value is erased" : ignoredErasures + " values are erased");
+        }
+        return new ProtectionReport(List.copyOf(carried), List.copyOf(leftOut), hadAdmin && !hasAdmin, keysChanged);
+    }
+}

@@ -1,0 +1,268 @@
+package io.blockdb.db.restore;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.blockdb.access.ApiToken;
+import io.blockdb.access.Grant;
+import io.blockdb.access.Principal;
+import io.blockdb.base.TableName;
+import io.blockdb.db.Hold;
+import io.blockdb.db.LedgerKey;
+import io.blockdb.db.Operation;
+import io.blockdb.db.RetentionRule;
+import io.blockdb.db.TableInfo;
+import io.blockdb.db.TablePolicy;
+import io.blockdb.db.restore.LaterProtections.Change;
+import io.blockdb.db.restore.LaterProtections.HoldId;
+import io.blockdb.db.restore.LaterProtections.Source;
+import io.blockdb.db.rules.CredentialsTable;
+import io.blockdb.db.rules.HoldsTable;
+import io.blockdb.db.rules.KeysTable;
+import io.blockdb.db.rules.PrincipalsTable;
+import io.blockdb.proof.Origin;
+import io.blockdb.proof.VerifierKey;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/**
+ * Compares one restored ledger with {@link LaterProtections}, and finds the batches that tighten it. Shards with the same
+ * holds and periods get the same batches for them.
+ *
+ * <p>Threading: one thread.
+ */
+final class ProtectionPlan {
+    /** Leaves room for a number in the name of a hold. */
+    private static final int NAME_STEM_MAX = 58;
+
+    private final RestoredLedger ledger;
+    private final LaterProtections later;
+    private final Set<TableName> tables;
+    private final Map<String, String> names;
+    private final Set<TableName> toCreate = new HashSet<>();
+    private final Map<String, Principal> principals = new HashMap<>();
+    private final List<Step> steps = new ArrayList<>();
+
+    /**
+     * @param sentence what holds afterwards
+     * @param batch empty if a repeated erasure has done it already
+     */
+    record Step(String sentence, List<Operation> batch) {}
+
+    private ProtectionPlan(
+            RestoredLedger ledger, LaterProtections later, Set<TableName> tables, Map<String, String> names) {
+        this.ledger = ledger;
+        this.later = later;
+        this.tables = tables;
+        this.names = names;
+    }
+
+    /**
+     * @param tables those that any restored ledger has
+     * @param names those of the restored principals, by id
+     */
+    static List<Step> of(
+            RestoredLedger ledger, LaterProtections later, Set<TableName> tables, Map<String, String> names)
+            throws IOException {
+        ProtectionPlan plan = new ProtectionPlan(ledger, later, tables, names);
+        if (ledger.layout() != null) {
+            plan.toCreate.addAll(tables);
+            plan.toCreate.remove(TableName.DEFAULT);
+            ledger.tables().stream()
+                    .filter(TableInfo::declared)
+                    .map(TableInfo::name)
+                    .forEach(plan.toCreate::remove);
+        }
+        ledger.accounts().forEach(each -> plan.principals.put(each.principal().id(), each.principal()));
+        plan.holds();
+        plan.periods();
+        plan.principals();
+        plan.credentials();
+        plan.keys();
+        return plan.steps;
+    }
+
+    private void add(String fact, Source source, List<Operation> batch) {
+        steps.add(new Step(fact + source.text(names), batch));
+    }
+
+    /** A table that was never created exists only in the shards that have its records. So it is created in all. */
+    private List<Operation> inTable(TableName table, Operation definition) {
+        return toCreate.remove(table)
+                ? List.of(new Operation.CreateTable(table, TablePolicy.WRITE_ONCE, false), definition)
+                : List.of(definition);
+    }
+
+    /** The holds that still stand in the backup come first, because the number of holds is limited. */
+    private void holds() throws IOException {
+        Map<String, HoldId> standing = new HashMap<>();
+        Deque<String> releasable = new ArrayDeque<>();
+        for (Hold hold : ledger.holds()) {
+            HoldId id = HoldId.of(hold.name(), hold.table(), hold.prefix());
+            standing.put(hold.name(), id);
+            if (later.releasedHolds.containsKey(id)) {
+                releasable.add(hold.name());
+            }
+        }
+        Predicate<HoldId> isMissing = id -> tables.contains(id.table()) && !id.equals(standing.get(id.name()));
+        later.standingHolds.forEach((id, placed) -> {
+            if (isMissing.test(id)) {
+                if (standing.size() >= HoldsTable.STANDING_MAX && !releasable.isEmpty()) {
+                    String name = releasable.remove();
+                    standing.remove(name);
+                    String why = "the backup releases it later, and another hold needs its place";
+                    steps.add(new Step(
+                            "hold " + name + " is released: " + why, List.of(new Operation.ReleaseHold(name, why))));
+                }
+                place(id, placed, "", standing);
+            }
+        });
+        later.releasedHolds.forEach((id, placed) -> {
+            if (placed != null && isMissing.test(id)) {
+                place(id, placed, ", although it was released later", standing);
+            }
+        });
+    }
+
+    private void place(HoldId id, Change<Operation.PlaceHold> placed, String remark, Map<String, HoldId> standing) {
+        Operation.PlaceHold hold = placed.state();
+        String name = hold.name();
+        for (int number = 2; standing.containsKey(name); number++) {
+            name = hold.name().substring(0, Math.min(hold.name().length(), NAME_STEM_MAX)) + "-" + number;
+        }
+        standing.put(name, id);
+        String keys = hold.prefix().length == 0 ? "" : "the prefix '" + new String(hold.prefix(), UTF_8) + "' of ";
+        add(
+                "hold " + name + " covers " + keys + "table " + hold.table() + remark,
+                placed.source(),
+                inTable(hold.table(), new Operation.PlaceHold(name, hold.table(), hold.prefix(), hold.reason())));
+    }
+
+    private void periods() throws IOException {
+        for (Map.Entry<TableName, Change<RetentionRule>> change : later.periods.entrySet()) {
+            TableName table = change.getKey();
+            RetentionRule before = ledger.rule(table);
+            RetentionRule rule =
+                    LaterProtections.longer(before, change.getValue().state());
+            if (tables.contains(table) && !rule.equals(before)) {
+                add(
+                        "table " + table + " has --keep " + RetentionRule.text(rule.keep()) + " and --erase-after "
+                                + RetentionRule.text(rule.eraseAfter()),
+                        change.getValue().source(),
+                        inTable(
+                                table,
+                                new Operation.SetRetention(
+                                        table,
+                                        rule.keep().toSeconds(),
+                                        rule.eraseAfter().toSeconds())));
+            }
+        }
+    }
+
+    private void principals() throws IOException {
+        for (Change<Principal> change : later.principals.values()) {
+            String id = change.state().id();
+            Principal before = principals.get(id);
+            if (before == null || !before.active()) {
+                continue;
+            }
+            Principal after = LaterProtections.intersection(before, change.state());
+            principals.put(id, after);
+            if (!after.active()) {
+                List<Operation> batch = erasures(id, CredentialsTable.prefix(id), "principal removed");
+                batch.add(new Operation.RemovePrincipal(id));
+                add("principal " + before.name() + " is removed", change.source(), batch);
+            } else if (!after.equals(before)) {
+                List<Grant> revoked = onlyOf(before, after);
+                add(
+                        "principal " + before.name() + " is no longer " + text(revoked)
+                                + (after.grants().isEmpty() ? "" : ", and stays " + text(after.grants())),
+                        change.source(),
+                        List.of(new Operation.ChangeGrants(id, onlyOf(after, before), revoked)));
+            }
+        }
+    }
+
+    private static List<Grant> onlyOf(Principal one, Principal other) {
+        return one.grants().stream()
+                .filter(grant -> !other.grants().contains(grant))
+                .toList();
+    }
+
+    private static String text(List<Grant> grants) {
+        return grants.stream().map(Grant::toString).collect(Collectors.joining(" and "));
+    }
+
+    /** Skips removed principals, because a removal ends all their credentials. */
+    private void credentials() throws IOException {
+        for (Change<ApiToken> change : later.revokedTokens.values()) {
+            Principal owner = principals.get(change.state().principal());
+            if (owner != null && owner.active()) {
+                String id = change.state().id();
+                List<Operation> batch = erasures(owner.id(), PrincipalsTable.tokenKey(owner.id(), id), "token revoked");
+                batch.add(new Operation.RevokeToken(owner.id(), id));
+                add("token " + id + " of " + owner.name() + " is revoked", change.source(), batch);
+            }
+        }
+        for (Map.Entry<String, Source> change : later.replacedPasswords.entrySet()) {
+            Principal owner = principals.get(change.getKey());
+            if (owner != null && owner.active()) {
+                add(
+                        "principal " + owner.name() + " needs a new password, because the old one was replaced",
+                        change.getValue(),
+                        erasures(owner.id(), CredentialsTable.passwordKey(owner.id()), "password replaced"));
+            }
+        }
+    }
+
+    /** Erases the credentials under a prefix. There are some only if the backup has lost the block that erased them. */
+    private List<Operation> erasures(String principal, byte[] prefix, String reason) throws IOException {
+        List<Operation> batch = new ArrayList<>();
+        ledger.credentials(principal).forEach((key, sequence) -> {
+            if (key.startsWith(new String(prefix, UTF_8))) {
+                batch.add(new Operation.Erase(sequence, reason));
+            }
+        });
+        return batch;
+    }
+
+    /**
+     * A new key alone tightens nothing. Once a key is retired, the ledger gets all later ones, so that the private keys and
+     * the key list that the owner has saved last fit it.
+     */
+    private void keys() throws IOException {
+        List<LedgerKey> restored = ledger.keys();
+        Origin origin = restored.get(0).key().origin();
+        Set<VerifierKey> known = restored.stream().map(LedgerKey::key).collect(Collectors.toSet());
+        List<Change<KeysTable.Entry>> changes = later.keys.values().stream()
+                .filter(change -> change.state().key().origin().equals(origin))
+                .toList();
+        if (changes.stream().allMatch(change -> change.state().active())) {
+            return;
+        }
+        for (Change<KeysTable.Entry> change : changes) {
+            KeysTable.Entry key = change.state();
+            if (!known.contains(key.key())) {
+                add(text(key), change.source(), List.of(new Operation.AddKey(key.key(), key.node())));
+            }
+        }
+        for (Change<KeysTable.Entry> change : changes) {
+            KeysTable.Entry key = change.state();
+            if (!key.active()) {
+                add(text(key), change.source(), List.of(new Operation.RetireKey(key.key(), key.node())));
+            }
+        }
+    }
+
+    private static String text(KeysTable.Entry key) {
+        return "key " + key.key().keyId() + " of " + key.node() + (key.active() ? " is added" : " is retired");
+    }
+}

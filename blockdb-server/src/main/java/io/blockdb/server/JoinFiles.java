@@ -32,7 +32,8 @@ import java.util.stream.Stream;
  * <p>Threading: one thread at a time.
  */
 final class JoinFiles {
-    private static final List<String> DATABASE = List.of("ledger", "keys", "index", "tree", "quarantine", "BACKUPS");
+    private static final List<String> DATABASE =
+            List.of("ledger", "keys", "index", "tree", "quarantine", "BACKUPS", "BACKUPS_ALL");
 
     private final FileSystem files = Environment.system().fileSystem();
     private final Path root;

@@ -95,7 +95,14 @@ class ArchitectureTest {
             Map.entry(".http", List.of("io.javalin..", "org.eclipse.jetty..", "jakarta.servlet..", "kotlin..", JSON)),
             Map.entry(".http.json", List.of("com.fasterxml.jackson..")),
             Map.entry(".transactions", List.of("io.blockdb.locks")),
-            Map.entry(".admin", List.of(JSON_NAMES, "io.blockdb.ledger", "io.blockdb.raft..", "io.blockdb.shards")),
+            Map.entry(
+                    ".admin",
+                    List.of(
+                            JSON_NAMES,
+                            "io.blockdb.db.copies",
+                            "io.blockdb.ledger",
+                            "io.blockdb.raft..",
+                            "io.blockdb.shards")),
             Map.entry(
                     ".proofs",
                     List.of(

@@ -77,6 +77,7 @@ class FirstStartTest {
         post("tables", "{'name':'people','erasable':true}");
         post("put", "{'table':'people','key':'17','value':'private'}");
         post("backup", "{'name':'nightly'}");
+        post("backup", "{'name':'year-end'}");
         await(this::erase, answer -> answer.field("backup_pending").equals("false"));
     }
 
@@ -125,6 +126,7 @@ class FirstStartTest {
         start();
         await(() -> machine.get(READ), Answer::succeeded);
         await(this::erase, answer -> answer.field("backup_pending").equals("false"));
+        assertTrue(erase().body().contains("year-end"), "the refused start has kept the list of copies");
 
         restoreTheBucket(null);
         settings.put("backup.url", bucket.toString());
@@ -142,6 +144,20 @@ class FirstStartTest {
     void aServerWithShardsRefuses() throws Exception {
         settings.put("cluster.shards", "3");
         refusesAndBothWaysOnWork();
+    }
+
+    @Test
+    void theContinuousBackupKeepsTheListOfCopies() throws Exception {
+        start();
+        copyAndErase();
+        long sequence = Long.parseLong(machine.get("/api/v1/erasures").field("erased_sequence"));
+        assertEquals(List.of(), Directories.filesWith(bucket, "year-end"));
+        restoreTheBucket(null);
+        try (BlockDb db = BlockDb.open(machine.directory, Options.defaults())) {
+            assertEquals(
+                    List.of(root.resolve("copies/nightly"), root.resolve("copies/year-end")),
+                    db.copiesOf(sequence).backups());
+        }
     }
 
     @Test

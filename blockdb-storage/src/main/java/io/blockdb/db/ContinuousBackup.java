@@ -3,6 +3,7 @@ package io.blockdb.db;
 import io.blockdb.base.Internal;
 import io.blockdb.bucket.Bucket;
 import io.blockdb.db.backup.BucketAudit;
+import io.blockdb.db.backup.BucketCopyList;
 import io.blockdb.db.backup.BucketEndReader;
 import io.blockdb.db.backup.BucketMaintainer;
 import io.blockdb.db.backup.BucketObjects;
@@ -13,6 +14,7 @@ import io.blockdb.db.copies.BackupEnd;
 import io.blockdb.db.copies.BackupHost;
 import io.blockdb.db.copies.BucketMaintenance;
 import io.blockdb.db.copies.BucketPolicy;
+import io.blockdb.db.copies.CopyList;
 import io.blockdb.db.restore.BucketRestore;
 import io.blockdb.proof.CheckpointVerifier;
 import java.io.IOException;
@@ -38,6 +40,7 @@ public final class ContinuousBackup {
     private final BucketObjects objects;
     private final BucketWriter writer;
     private final BucketMaintenance maintenance;
+    private final BucketCopyList copies;
 
     /**
      * Sends nothing yet.
@@ -66,6 +69,7 @@ public final class ContinuousBackup {
         this.objects = BucketObjects.forWriting(bucket, keys);
         SourceLedgers ledgers = new SourceLedgers(shards, cuts, bucket.url());
         this.writer = new BucketWriter(objects, ledgers, policy, host);
+        this.copies = new BucketCopyList(objects, policy.clock());
         this.maintenance = new BucketMaintainer(objects, ledgers, writer, policy, host);
     }
 
@@ -114,6 +118,16 @@ public final class ContinuousBackup {
     /** Copies the new time stamps of a server's data directory. Call it only after {@link #copy} has succeeded. */
     public void copyStamps(Bucket dataDirectory) throws IOException {
         maintenance.copyFiles(dataDirectory);
+    }
+
+    /** Adds backup copies to the bucket's list, and returns that list. Call it only after {@link #copy} has succeeded. */
+    public CopyList mergeCopies(CopyList known) throws IOException {
+        return copies.merge(known);
+    }
+
+    /** By shard: how many blocks the newest restore point of this writer has. Empty if that is not known. Never waits. */
+    public List<Long> restorableBlocks() {
+        return writer.restorableBlocks();
     }
 
     /** How many values {@link #erase} has yet to remove. */

@@ -3,6 +3,9 @@ package io.blockdb.db;
 import io.blockdb.base.Internal;
 import io.blockdb.db.backup.Backup;
 import io.blockdb.db.backup.CutBackup;
+import io.blockdb.db.copies.CopyList;
+import io.blockdb.db.copies.CopyListFile;
+import io.blockdb.db.format.BackupFormat;
 import io.blockdb.db.format.KnownBackups;
 import io.blockdb.db.index.OpenLedger;
 import io.blockdb.db.signing.SigningService;
@@ -57,7 +60,28 @@ public final class ShardBackups implements BackupSource, BackupShard {
         CutBackup backup = new CutBackup(target, options, sources);
         BackupReport report = backup.run(cuts);
         backup.addMemberFiles(root, report);
+        recordCut(target);
         return report;
+    }
+
+    /** The other shards compare their blocks with the time of this line. Their clocks may be ahead of this one. */
+    private void recordCut(Path target) throws IOException {
+        FileSystem files = options.environment().fileSystem();
+        List<BackupFormat.Shard> cut = BackupFormat.readCut(files, target);
+        long newest = cut.stream()
+                .mapToLong(shard -> shard.ledger().head().timestamp())
+                .max()
+                .orElseThrow();
+        KnownBackups.record(
+                files,
+                root,
+                new KnownBackups.KnownBackup(
+                        target, newest, cut.get(0).ledger().head().blocks() - 1));
+    }
+
+    /** As {@link CopyListFile#update}. With shards, call it for shard 0. */
+    public CopyList updateCopies(String member, CopyList news) throws IOException {
+        return new CopyListFile(options.environment().fileSystem(), root).update(member, news);
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.blockdb.service;
 
 import io.blockdb.db.Commit;
 import io.blockdb.db.ErasureCopies;
+import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -12,16 +13,33 @@ import org.jspecify.annotations.Nullable;
  * @param copies the copies that may still contain the value
  * @param members how far each member of the cluster is; empty without a cluster
  * @param backupPending whether a continuous backup may still have the value; null if none is known
+ * @param memberBackups which members have written the backups of {@code copies}, and which may have more
  */
 public record ErasedValue(
         Commit commit,
         ErasureCopies copies,
         List<Member> members,
-        @Nullable Boolean backupPending) {
-    /** Copies the list. */
+        @Nullable Boolean backupPending,
+        List<MemberBackups> memberBackups) {
+    /** Copies the lists. */
     public ErasedValue {
         members = List.copyOf(members);
+        memberBackups = List.copyOf(memberBackups);
     }
+
+    /** The result in a directory that no server has open. */
+    public ErasedValue(Commit commit, ErasureCopies copies) {
+        this(commit, copies, List.of(), null, List.of());
+    }
+
+    /**
+     * The backup copies of a present or former member that may have the value.
+     *
+     * @param id the member's id
+     * @param backups directories on its machine
+     * @param incomplete whether it may have more, because it does not answer, or runs an older release
+     */
+    public record MemberBackups(String id, List<Path> backups, boolean incomplete) {}
 
     /**
      * A member of the cluster.

@@ -131,7 +131,7 @@ public final class EmbeddedDatabase implements Database, Maintenance, Replica {
             throws IOException {
         Commit commit = db.erase(table, key, sequence, reason, author);
         db.awaitErased(commit);
-        return new ErasedValue(commit, db.copiesOf(sequence), List.of(), null);
+        return new ErasedValue(commit, db.copiesOf(sequence));
     }
 
     @Override
@@ -141,9 +141,7 @@ public final class EmbeddedDatabase implements Database, Maintenance, Replica {
         ErasedRevisions done = db.eraseRevisions(table, key, scope, reason, author);
         Commit last = done.last();
         return new ErasedRecord(
-                done.erased(),
-                done.remaining(),
-                last == null ? null : new ErasedValue(last, done.copies(), List.of(), null));
+                done.erased(), done.remaining(), last == null ? null : new ErasedValue(last, done.copies()));
     }
 
     @Override

@@ -355,8 +355,7 @@ public final class EraseCommand extends RecordsCommand {
         }
         List<Path> purged = EmbeddedDatabase.engine(db).purgeQuarantine();
         ErasureCopies left = new ErasureCopies(List.of(), erased.copies().backups());
-        return new ErasureReport(
-                new ErasedValue(erased.commit(), left, erased.members(), erased.backupPending()), purged);
+        return new ErasureReport(new ErasedValue(erased.commit(), left), purged);
     }
 
     private void printJson(

@@ -53,6 +53,18 @@ record ErasureReport(ErasedValue erased, List<Path> purged) {
                     && erased.members().stream().allMatch(ErasedValue.Member::done));
             cells.add(erased.members().stream().map(ErasureReport::fields).toList());
         }
+        if (!erased.memberBackups().isEmpty()) {
+            columns.add(new Column("member_backups", "", Column.Kind.OBJECT));
+            cells.add(erased.memberBackups().stream().map(ErasureReport::fields).toList());
+        }
+    }
+
+    private static Map<String, Object> fields(ErasedValue.MemberBackups member) {
+        Map<String, Object> fields = new LinkedHashMap<>();
+        fields.put("id", member.id());
+        fields.put("backups", member.backups().stream().map(Path::toString).toList());
+        fields.put("incomplete", member.incomplete());
+        return fields;
     }
 
     private static Map<String, Object> fields(ErasedValue.Member member) {
@@ -80,9 +92,24 @@ record ErasureReport(ErasedValue erased, List<Path> purged) {
         for (Path file : erased.copies().quarantined()) {
             messages.line("A copy may remain in " + Text.printable(file.toString()) + "; --purge-copies removes it");
         }
+        printBackups(messages);
+    }
+
+    private void printBackups(ErrorOutput messages) {
         for (Path backup : erased.copies().backups()) {
+            String holders = erased.memberBackups().stream()
+                    .filter(member -> member.backups().contains(backup))
+                    .map(member -> Text.printable(member.id()))
+                    .collect(Collectors.joining(", "));
             messages.line("A copy may remain in the backup " + Text.printable(backup.toString())
-                    + "; erasures do not change backups");
+                    + (holders.isEmpty() ? "" : " on " + holders) + "; erasures do not change backups");
+        }
+        for (ErasedValue.MemberBackups member : erased.memberBackups()) {
+            if (member.incomplete()) {
+                messages.line(
+                        Text.printable(member.id())
+                                + " has not listed its backup copies, and may have more. Start or upgrade it, and repeat the command");
+            }
         }
     }
 

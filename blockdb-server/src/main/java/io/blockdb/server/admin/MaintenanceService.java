@@ -11,8 +11,10 @@ import io.blockdb.db.ErasureCopies;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.KeyRotation;
 import io.blockdb.db.RevisionScope;
+import io.blockdb.db.copies.CopyList;
 import io.blockdb.server.backup.BackupTask;
 import io.blockdb.server.backup.ClusterBackup;
+import io.blockdb.server.backup.MemberCopies;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.node.NodeShards;
 import io.blockdb.server.proofs.LedgerTarget;
@@ -90,8 +92,9 @@ public final class MaintenanceService {
                 TableName table, byte[] key, long sequence, String reason, String author, @Nullable Duration patience)
                 throws IOException {
             Node ledger = node.ledger(target.shard());
+            CopyList before = continuous.copies().refresh();
             Commit commit = ledger.erase(table, key, sequence, reason, confirmed(author));
-            return awaitOthers(commit, ledger.database().copiesOf(sequence), patience);
+            return awaitOthers(commit, ledger.database().copiesOf(sequence), before, patience);
         }
 
         @Override
@@ -103,11 +106,14 @@ public final class MaintenanceService {
                 String author,
                 @Nullable Duration patience)
                 throws IOException {
+            CopyList before = continuous.copies().refresh();
             ErasedRevisions done =
                     node.ledger(target.shard()).eraseRevisions(table, key, scope, reason, confirmed(author));
             Commit last = done.last();
             return new ErasedRecord(
-                    done.erased(), done.remaining(), last == null ? null : awaitOthers(last, done.copies(), patience));
+                    done.erased(),
+                    done.remaining(),
+                    last == null ? null : awaitOthers(last, done.copies(), before, patience));
         }
 
         /** The author as the ledger records it, once the caller is confirmed to be an admin. */
@@ -116,8 +122,8 @@ public final class MaintenanceService {
         }
 
         /** Waits for the other members and for the continuous backup. The patience covers both. */
-        private ErasedValue awaitOthers(Commit commit, ErasureCopies copies, @Nullable Duration patience)
-                throws IOException {
+        private ErasedValue awaitOthers(
+                Commit commit, ErasureCopies copies, CopyList before, @Nullable Duration patience) throws IOException {
             Duration longest = Objects.requireNonNullElse(patience, ERASE_PATIENCE);
             Node ledger = node.ledger(target.shard());
             // Copies of the value may have been erased after it.
@@ -125,10 +131,15 @@ public final class MaintenanceService {
                     commit.sequence() + commit.entries() - 1,
                     ledger.database().engine().newestErasure());
             long begin = System.nanoTime();
+            MemberCopies.Named named = continuous.copies().complete(before, copies.backups());
             List<ErasedValue.Member> members = ledger.awaitErased(commit, longest);
             continuous.awaitErased(target.shard(), last, longest.minusNanos(System.nanoTime() - begin));
             return new ErasedValue(
-                    commit, copies, members, continuous.isOn() ? continuous.isPending(target.shard(), last) : null);
+                    commit,
+                    new ErasureCopies(copies.quarantined(), named.backups()),
+                    members,
+                    continuous.isOn() ? continuous.isPending(target.shard(), last) : null,
+                    named.members());
         }
 
         @Override
@@ -155,6 +166,7 @@ public final class MaintenanceService {
                         : node.database().backup(directory, how, progress);
             } finally {
                 running.set(false);
+                continuous.copies().announce(); // An unfinished copy of shards has values too.
             }
         }
     }

@@ -80,6 +80,7 @@ public final class BackupTask implements AutoCloseable {
     private final @Nullable ContinuousBackup backup;
 
     private final NodeBackupHost host;
+    private final MemberCopies copies;
     private final Duty copying;
 
     /** These three share a thread. A bucket that refuses one of them must not hold up the others. */
@@ -152,6 +153,7 @@ public final class BackupTask implements AutoCloseable {
         this.keys = readKeys(config);
         this.keyId = keys.ids().stream().findFirst().orElse("");
         this.host = new NodeBackupHost(node, config.clustered(), directory, bucket == null ? "" : bucket.url(), keyId);
+        this.copies = new MemberCopies(node, config.clustered(), bucket != null, duties);
         this.copying = duty("backup", "writing the continuous backup", this::round)
                 .overdueAfter(Duration.ofHours(1))
                 .behind("seconds", () -> lag().toSeconds());
@@ -204,6 +206,11 @@ public final class BackupTask implements AutoCloseable {
     /** The id of the key that encrypts the backup; empty if there is none. */
     public String keyId() {
         return keyId;
+    }
+
+    /** The list of backup copies, which the continuous backup keeps too. */
+    public MemberCopies copies() {
+        return copies;
     }
 
     private @Nullable String finding(Function<BucketMaintenance, @Nullable String> question) {
@@ -414,6 +421,7 @@ public final class BackupTask implements AutoCloseable {
         uploadAtNanos = begin + interval.toNanos();
         uploaded = last;
         host.rememberBackup();
+        copies.learn(writer.mergeCopies(copies.known()));
         if (last
                 && (writer.erasuresLeft() == 0
                         || erasing.failure() != null

@@ -7,7 +7,9 @@ import io.blockdb.db.BlockDb;
 import io.blockdb.db.ContinuousBackup;
 import io.blockdb.db.Options;
 import io.blockdb.db.copies.BackupEnd;
+import io.blockdb.db.copies.CopyList;
 import io.blockdb.server.config.BackupSettings;
+import io.blockdb.server.config.ClusterSettings;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.service.Task;
 import io.blockdb.settings.DatabaseSettings;
@@ -79,7 +81,19 @@ public final class FirstStartCheck {
         if (end == null) {
             end = readEnd(bucket);
         }
+        if (shard == 0 && end.isOf(database.engine().ledgerId())) {
+            keep(end.copies(), database);
+        }
         end.requireNotAhead(shard, blocks, database.shardBackups()::frames);
+    }
+
+    /** If the operator goes on with a new URL, nothing reads this list again. */
+    private void keep(CopyList copies, BlockDb database) {
+        try {
+            database.shardBackups().updateCopies(config.get(ClusterSettings.NODE_ID), copies);
+        } catch (IOException e) {
+            LOG.warn("the list of backup copies was not taken from the continuous backup: {}", e.getMessage());
+        }
     }
 
     /** Reads in another thread, because a mount or a connection may hang. */
@@ -97,7 +111,7 @@ public final class FirstStartCheck {
                     cause instanceof TimeoutException
                             ? "no answer in " + PATIENCE_SECONDS + " seconds"
                             : cause.getMessage());
-            return new BackupEnd(from.url(), List.of());
+            return new BackupEnd(from.url(), List.of(), CopyList.EMPTY);
         }
     }
 }

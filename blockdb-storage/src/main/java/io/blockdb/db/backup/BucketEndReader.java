@@ -19,7 +19,8 @@ public final class BucketEndReader {
                 objects.url(),
                 newest == null
                         ? List.of()
-                        : newest.shards().stream().map(BucketEndReader::endOf).toList());
+                        : newest.shards().stream().map(BucketEndReader::endOf).toList(),
+                BucketCopyList.read(objects));
     }
 
     private static BackupEnd.Shard endOf(BucketFormat.Shard shard) {

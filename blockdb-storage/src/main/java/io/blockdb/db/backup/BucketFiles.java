@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.base.CorruptionException;
 import io.blockdb.db.RestoreReport;
+import io.blockdb.db.format.KnownBackups;
 import io.blockdb.db.format.MemberList;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -70,6 +71,10 @@ public final class BucketFiles {
             sink.put(MemberList.FILE_NAME, members.text().getBytes(UTF_8));
         } else if (members.number() < 0 && listed.has(BucketNote.MEMBERS)) {
             damage.add(BucketObjects.missing(BucketNote.MEMBERS));
+        }
+        BucketNote copies = note(BucketNote.COPIES);
+        if (!copies.text().isEmpty()) {
+            sink.put(KnownBackups.ALL_NAME, copies.text().getBytes(UTF_8));
         }
         Set<String> found = new HashSet<>();
         for (String prefix : List.of(BucketStamps.BUNDLES, Inventory.ANCHORS)) {

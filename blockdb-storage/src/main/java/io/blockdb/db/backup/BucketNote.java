@@ -19,6 +19,7 @@ record BucketNote(
         String prefix, long number, String text, @Nullable String damaged) {
     static final String WRITER = BucketObjects.VALUES + "writer/";
     static final String MEMBERS = BucketObjects.VALUES + "members/";
+    static final String COPIES = BucketObjects.VALUES + "copies/";
 
     static final String INVENTORY = BucketObjects.VALUES + "inventory/";
 

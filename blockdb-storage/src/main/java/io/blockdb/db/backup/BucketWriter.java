@@ -299,6 +299,12 @@ public final class BucketWriter {
         return erasedBelow;
     }
 
+    /** As {@code ContinuousBackup.restorableBlocks}. */
+    public List<Long> restorableBlocks() {
+        Point newest = newest();
+        return newest == null ? List.of() : SourceLedgers.sizes(newest.ends());
+    }
+
     // ---- Packs
 
     /** The newest restore point, or null while it is not certain that this writer may change the bucket. */

@@ -12,8 +12,9 @@ import org.jspecify.annotations.Nullable;
  * Where the ledgers end at the newest restore point of a continuous backup.
  *
  * @param shards empty if there is no restore point
+ * @param copies the backup copies that the backup lists
  */
-public record BackupEnd(String url, List<Shard> shards) {
+public record BackupEnd(String url, List<Shard> shards, CopyList copies) {
     /** @param ledger null if the backup has no checkpoint that names it */
     public record Shard(@Nullable LedgerId ledger, long blocks, Hash lastHash) {}
 
@@ -21,6 +22,11 @@ public record BackupEnd(String url, List<Shard> shards) {
     @FunctionalInterface
     public interface Frames {
         List<byte[]> read(long from, long end) throws IOException;
+    }
+
+    /** Whether this may be the backup of a ledger. */
+    public boolean isOf(@Nullable LedgerId ledger) {
+        return shards.stream().anyMatch(shard -> shard.ledger == null || shard.ledger.equals(ledger));
     }
 
     /**
@@ -39,8 +45,7 @@ public record BackupEnd(String url, List<Shard> shards) {
         long shorter = Math.min(blocks, end.blocks());
         LedgerBlock own =
                 LedgerBlock.received(name, frames.read(shorter - 1, shorter).get(0));
-        boolean sameLedger = end.ledger() == null || own.header().ledgerId().equals(end.ledger());
-        if (sameLedger && !own.hash().equals(end.lastHash())) {
+        if (isOf(own.header().ledgerId()) && !own.hash().equals(end.lastHash())) {
             throw new BackupRefusedException("the continuous backup " + url + " is ahead: it has " + end.blocks()
                     + " blocks, and " + name
                     + (blocks < end.blocks() ? " has only " + blocks : " has another block " + (shorter - 1))

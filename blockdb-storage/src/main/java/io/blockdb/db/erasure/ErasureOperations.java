@@ -10,9 +10,9 @@ import io.blockdb.db.HistoryPage;
 import io.blockdb.db.RefusedException;
 import io.blockdb.db.RefusedException.Reason;
 import io.blockdb.db.Revision;
+import io.blockdb.db.copies.CopyListFile;
 import io.blockdb.db.erasure.overwrite.ErasureQueue;
 import io.blockdb.db.format.DataDirectory;
-import io.blockdb.db.format.KnownBackups;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.index.IndexValue;
 import io.blockdb.db.index.LastBlockCache;
@@ -266,14 +266,9 @@ public final class ErasureOperations {
 
     /** Where copies of a value may remain outside the ledger. The entry must exist. */
     public ErasureCopies copiesOf(long sequence) throws IOException {
-        long height = lastBlock.of(sequence).header().height();
-        List<Path> backups = new ArrayList<>();
-        for (KnownBackups.KnownBackup backup : KnownBackups.read(fileSystem, directory.root())) {
-            if (backup.height() >= height) {
-                backups.add(backup.directory());
-            }
-        }
-        return new ErasureCopies(quarantined(), List.copyOf(backups));
+        List<Path> backups = new CopyListFile(fileSystem, directory.root())
+                .having(lastBlock.of(sequence).header());
+        return new ErasureCopies(quarantined(), backups);
     }
 
     private List<Path> quarantined() throws IOException {

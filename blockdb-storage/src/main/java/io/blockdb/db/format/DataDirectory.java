@@ -89,6 +89,8 @@ public final class DataDirectory implements Closeable {
             BreaksFile.TEMPORARY_NAME,
             KnownBackups.FILE_NAME,
             KnownBackups.TEMPORARY_NAME,
+            KnownBackups.ALL_NAME,
+            KnownBackups.ALL_NAME + ".tmp",
             BackupFormat.FILE_NAME,
             BackupFormat.PART_NAME,
             BackupFormat.TEMPORARY_NAME,

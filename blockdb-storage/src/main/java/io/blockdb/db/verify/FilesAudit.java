@@ -8,6 +8,7 @@ import io.blockdb.db.CannotSignException;
 import io.blockdb.db.Options;
 import io.blockdb.db.RootClaim;
 import io.blockdb.db.VerifyReport.Failure;
+import io.blockdb.db.copies.CopyListFile;
 import io.blockdb.db.format.AnchorFormat;
 import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.format.KnownBackups;
@@ -173,12 +174,17 @@ final class FilesAudit {
         }
     }
 
-    /** Checks the list of known backups, which erasures rely on. */
+    /** Checks the lists of known backups, which erasures rely on. */
     void checkBackups() throws IOException {
         try {
             KnownBackups.read(fileSystem, directory.root());
         } catch (CorruptionException e) {
             damages.add(failure(KnownBackups.FILE_NAME, e));
+        }
+        try {
+            new CopyListFile(fileSystem, directory.root()).check();
+        } catch (CorruptionException e) {
+            damages.add(failure(KnownBackups.ALL_NAME, e));
         }
     }
 

@@ -211,7 +211,11 @@ public final class RemoteDatabase implements Database, Proofs, Maintenance {
                                 each.isTrue("reachable"),
                                 each.isTrue("overwritten"),
                                 each.isTrue("log_purged"))),
-                done.has("backup_pending") ? done.isTrue("backup_pending") : null);
+                done.has("backup_pending") ? done.isTrue("backup_pending") : null,
+                done.objectsIfAny(
+                        "member_backups",
+                        each -> new ErasedValue.MemberBackups(
+                                each.text("id"), paths(each, "backups"), each.isTrue("incomplete"))));
     }
 
     private static List<Path> paths(ResponseFields done, String name) throws IOException {

@@ -157,6 +157,9 @@ record MaintenanceResource(
         json.writeBooleanField("carried_out", true);
         RecordJson.field(json, "quarantined_copies", erased.copies().quarantined());
         RecordJson.field(json, "backups", erased.copies().backups());
+        if (!erased.memberBackups().isEmpty()) {
+            RecordJson.field(json, "member_backups", erased.memberBackups());
+        }
         Boolean backupPending = erased.backupPending();
         if (backupPending != null) {
             json.writeBooleanField("backup_pending", backupPending);

@@ -13,6 +13,7 @@ import { fieldsView } from "./values.js";
 /**
  * @typedef {import("./revisions.js").Revision} Revision
  * @typedef {{backups: string[], quarantined_copies: string[], backup_pending?: boolean,
+ *   member_backups?: {id: string, backups: string[], incomplete: boolean}[],
  *   members?: {id: string, reachable: boolean, overwritten: boolean, log_purged: boolean}[]}} Erased
  * @typedef {Partial<Erased> & {erased: number, remaining: number}} ErasedRevisions
  * @typedef {{revision: Revision, erased?: Erased, error?: unknown}} Outcome
@@ -36,7 +37,19 @@ function isRetained({ timestamp = 0 }, keep = "") {
 }
 
 /** @param {Partial<Erased>} erased */
-const remainsOf = ({ backups = [], quarantined_copies: copies = [], backup_pending: pending, members = [] }) => [
+const backupsOf = ({ backups = [], member_backups: members = [] }) => [
+  ...backups.map((backup) => {
+    const ids = members.filter((member) => member.backups.includes(backup)).map(({ id }) => id);
+    const where = ids.length > 0 ? ` on ${ids.join(", ")}` : "";
+    return `The backup ${backup}${where} may still have the value. Replace that backup.`;
+  }),
+  ...members
+    .filter(({ incomplete }) => incomplete)
+    .map(({ id }) => `The member ${id} has not listed its backups, and may have more. Start or upgrade it.`),
+];
+
+/** @param {Partial<Erased>} erased */
+const remainsOf = ({ quarantined_copies: copies = [], backup_pending: pending, members = [], ...rest }) => [
   ...members
     .filter((member) => !(member.overwritten && member.log_purged))
     .map(({ id, reachable }) =>
@@ -45,7 +58,7 @@ const remainsOf = ({ backups = [], quarantined_copies: copies = [], backup_pendi
         : `The member ${id} does not answer. It has the value until it returns.`,
     ),
   ...(pending ? ["The continuous backup may still have the value. The server goes on removing it."] : []),
-  ...backups.map((backup) => `The backup ${backup} may still have the value. Replace that backup.`),
+  ...backupsOf(rest),
   ...copies.map((copy) => `A repair has left the file ${copy}, which may still have the value.`),
 ];
 

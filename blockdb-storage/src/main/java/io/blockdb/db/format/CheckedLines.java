@@ -1,0 +1,108 @@
+package io.blockdb.db.format;
+
+import io.blockdb.base.CorruptionException;
+import io.blockdb.io.FileSystem;
+import io.blockdb.io.ReadableFile;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import java.util.zip.CRC32C;
+
+/** The lines of a list of backups. Each begins with the CRC32C of its rest, so a person can delete a line. */
+public final class CheckedLines {
+    /** A longer file was not written by BlockDB. */
+    private static final int LENGTH_MAX = 16 << 20;
+
+    private CheckedLines() {}
+
+    /** As {@link #parse}. A missing file has no lines. */
+    public static <T> List<T> read(
+            FileSystem fileSystem, Path root, String name, Pattern form, Function<Matcher, T> parser)
+            throws IOException {
+        Path path = root.resolve(name);
+        if (!fileSystem.exists(path)) {
+            return List.of();
+        }
+        try (ReadableFile file = fileSystem.openUncached(path)) {
+            // Use the size of the opened file, because a backup that completes now replaces the file.
+            byte[] bytes = new byte[(int) Math.min(LENGTH_MAX, file.size())];
+            int length = Math.max(0, file.read(0, bytes, 0, bytes.length));
+            return parse(name, Arrays.copyOf(bytes, length), form, parser);
+        }
+    }
+
+    /** @param form of a line after its checksum */
+    public static <T> List<T> parse(String name, byte[] bytes, Pattern form, Function<Matcher, T> parser)
+            throws CorruptionException {
+        List<T> lines = new ArrayList<>();
+        int begin = 0;
+        for (int at = 0; at < bytes.length; at++) {
+            if (bytes[at] != '\n') {
+                continue;
+            }
+            String line = new String(bytes, begin, at - begin, StandardCharsets.UTF_8);
+            Matcher rest = form.matcher(line.substring(line.indexOf(' ') + 1));
+            if (!rest.matches() || !line.equals(checked(rest.group()))) {
+                throw new CorruptionException(name, begin, at - begin, "checksum mismatch in the line of a backup");
+            }
+            try {
+                lines.add(parser.apply(rest));
+            } catch (InvalidPathException e) {
+                throw new CorruptionException(name, begin, at - begin, "not a path: " + e.getMessage(), e);
+            }
+            begin = at + 1;
+        }
+        if (begin < bytes.length) {
+            throw new CorruptionException(name, begin, bytes.length - begin, "the last line is incomplete");
+        }
+        return lines;
+    }
+
+    /** Adds the checksums. */
+    public static String text(Stream<String> lines) {
+        return lines.map(line -> checked(line) + "\n").collect(Collectors.joining());
+    }
+
+    /** Replaces a file atomically and durably. */
+    public static void write(FileSystem fileSystem, Path root, String name, String text) throws IOException {
+        new FileCopies(fileSystem).write(text.getBytes(StandardCharsets.UTF_8), root.resolve(name));
+        fileSystem.syncDirectory(root);
+    }
+
+    private static String checked(String text) {
+        CRC32C crc = new CRC32C();
+        crc.update(text.getBytes(StandardCharsets.UTF_8));
+        return String.format(Locale.ROOT, "%08x %s", crc.getValue(), text);
+    }
+
+    /** Writes control characters and the percent sign as %XX. */
+    public static String escaped(String path) {
+        StringBuilder text = new StringBuilder();
+        for (int i = 0; i < path.length(); i++) {
+            char c = path.charAt(i);
+            if (c == '%' || Character.isISOControl(c)) {
+                text.append(String.format(Locale.ROOT, "%%%02X", (int) c));
+            } else {
+                text.append(c);
+            }
+        }
+        return text.toString();
+    }
+
+    public static String unescaped(String text) {
+        return Pattern.compile("%([0-9A-F]{2})")
+                .matcher(text)
+                .replaceAll(
+                        match -> Matcher.quoteReplacement(String.valueOf((char) Integer.parseInt(match.group(1), 16))));
+    }
+}

@@ -121,7 +121,8 @@ record ServerInstance(
         try {
             AtomicReference<@Nullable Certificates> shown = new AtomicReference<>(certificates);
             watchCertificates(shown, node, duties, metrics, warnings);
-            AnchorScheduler anchors = new AnchorScheduler(config, node, environment, witnesses.anchors(), duties);
+            AnchorScheduler anchors =
+                    new AnchorScheduler(config, node, environment, witnesses.anchors(), backup.progress(), duties);
             anchors.bindTo(metrics, warnings);
             CallerAuthenticator authenticator = new CallerAuthenticator(config, node, Clocks.steady(), clock);
             authenticator.start(duties.ofServer());
@@ -293,9 +294,9 @@ record ServerInstance(
                 witnesses;
                 node;
                 duties;
+                anchors;
                 backup) {
             node.announceStop();
-            anchors.close();
             feed.close();
             grpc.stop();
             http.close();

@@ -66,7 +66,12 @@ final class AnchorDelivery {
         return null;
     }
 
-    private long acceptedBlocks() {
+    /** False if the last attempt has failed. */
+    boolean works() {
+        return failure.problem().isEmpty();
+    }
+
+    long acceptedBlocks() {
         AnchoredCheckpoint accepted = accepted();
         return accepted == null ? 0 : accepted.size();
     }

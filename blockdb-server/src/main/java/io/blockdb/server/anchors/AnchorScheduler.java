@@ -2,6 +2,7 @@ package io.blockdb.server.anchors;
 
 import io.blockdb.anchors.AnchorFiles;
 import io.blockdb.anchors.AnchoredCheckpoint;
+import io.blockdb.base.DaemonThreads;
 import io.blockdb.bucket.Bucket;
 import io.blockdb.bucket.Buckets;
 import io.blockdb.db.duty.Duty;
@@ -39,6 +40,9 @@ public final class AnchorScheduler implements AutoCloseable {
 
     private final List<AnchoredLedger> ledgers;
 
+    /** Whether checkpoints wait for a continuous backup. */
+    private final boolean followsBackup;
+
     /** One for the checkpoints and one for each anchor. All ledgers share them. */
     private final List<ScheduledExecutorService> threads = new ArrayList<>();
 
@@ -49,16 +53,23 @@ public final class AnchorScheduler implements AutoCloseable {
      * @throws IOException if a setting names a file that cannot be used
      */
     public AnchorScheduler(
-            ServerConfig config, Node node, Environment environment, List<Anchor> further, NodeDuties duties)
+            ServerConfig config,
+            Node node,
+            Environment environment,
+            List<Anchor> further,
+            BackupProgress backup,
+            NodeDuties duties)
             throws IOException {
         List<Anchor> anchors = new ArrayList<>(configured(config, environment));
         anchors.addAll(further);
         Duration interval = config.get(AnchorSettings.INTERVAL);
         this.ledgers = IntStream.range(0, config.get(ClusterSettings.SHARDS))
                 .mapToObj(shard -> new AnchoredLedger(
-                        shard, node, environment, config.get(DatabaseSettings.DATA_DIR), interval, anchors))
+                        shard, node, environment, config.get(DatabaseSettings.DATA_DIR), interval, anchors, backup))
                 .toList();
+        this.followsBackup = !anchors.isEmpty() && !backup.equals(BackupProgress.NONE);
         node.answerAbout(AnchorUpdate.TOPIC, this::answerMember);
+        node.answerAbout(AnchorUpdate.HurryRequest.HURRY_TOPIC, this::hurryForMember);
         if (!anchors.isEmpty()) {
             threads.add(Duty.sharedThread("anchors"));
             anchors.forEach(anchor -> threads.add(Duty.sharedThread("anchor-" + anchor.name())));
@@ -90,6 +101,25 @@ public final class AnchorScheduler implements AutoCloseable {
                 .thenComposeAsync(question -> Task.now(() -> ledgers.get(question.shard())
                         .updateAfter(question.after())
                         .encode()));
+    }
+
+    private CompletableFuture<byte[]> hurryForMember(byte[] bytes) {
+        return Task.later(work -> DaemonThreads.start("blockdb-anchors-hurry", work), () -> {
+            AnchorUpdate.HurryRequest request = AnchorUpdate.HurryRequest.decode(bytes);
+            AnchoredLedger ledger = ledgers.get(request.shard());
+            ledger.hurryHere(request.blocks());
+            return ledger.updateAfter(Long.MAX_VALUE).encode();
+        });
+    }
+
+    /**
+     * Says that a caller needs the first blocks of a ledger anchored, so their checkpoint does not wait for the backup. If it has
+     * been taken, this waits a few seconds for the anchors. So the caller gets what it would have got without a backup.
+     */
+    public void hurry(int shard, long blocks) throws IOException {
+        if (followsBackup) {
+            ledgers.get(shard).hurry(blocks);
+        }
     }
 
     /** Begins to send, as soon as a ledger is open. */
@@ -140,9 +170,17 @@ public final class AnchorScheduler implements AutoCloseable {
         return ledgers.get(shard).files();
     }
 
-    /** Ends the requests in progress. What they would have brought is sent again after the next start. */
+    /**
+     * Sends the checkpoints that have waited for the backup's last upload, and ends the requests in progress. The rest is sent
+     * after the next start.
+     */
     @Override
     public void close() {
+        if (followsBackup) {
+            long begin = System.nanoTime();
+            ledgers.forEach(AnchoredLedger::release);
+            ledgers.forEach(ledger -> ledger.awaitDelivery(0, begin));
+        }
         ledgers.forEach(ledger -> ledger.duties().forEach(Duty::cancel));
         ledgers.forEach(AnchoredLedger::close);
         threads.forEach(ScheduledExecutorService::shutdownNow);

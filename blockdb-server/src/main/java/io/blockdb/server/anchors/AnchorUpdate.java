@@ -48,6 +48,24 @@ record AnchorUpdate(
         }
     }
 
+    /** Asks the leader to send some blocks of a shard without waiting for the backup, and for the news after that. */
+    record HurryRequest(int shard, long blocks) {
+        static final String HURRY_TOPIC = "anchors-hurry?";
+
+        byte[] encode() {
+            return ByteBuffer.allocate(HURRY_TOPIC.length() + Integer.BYTES + Long.BYTES)
+                    .put(HURRY_TOPIC.getBytes(UTF_8))
+                    .putInt(shard)
+                    .putLong(blocks)
+                    .array();
+        }
+
+        static HurryRequest decode(byte[] bytes) {
+            ByteBuffer in = ByteBuffer.wrap(bytes).position(HURRY_TOPIC.length());
+            return new HurryRequest(in.getInt(), in.getLong());
+        }
+    }
+
     byte[] encode() throws IOException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         DataOutputStream out = new DataOutputStream(bytes);

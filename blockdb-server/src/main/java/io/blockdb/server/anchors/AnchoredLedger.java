@@ -1,5 +1,6 @@
 package io.blockdb.server.anchors;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockdb.anchors.AnchorAcceptance;
 import io.blockdb.anchors.AnchorFiles;
 import io.blockdb.anchors.AnchoredCheckpoint;
@@ -37,6 +38,9 @@ final class AnchoredLedger {
     /** A new leader must not wait long because of what has failed before. */
     private static final Duration PAUSE_MAX = Duration.ofSeconds(10);
 
+    /** How long a caller waits for the anchors to take a checkpoint that was held back. */
+    private static final Duration DELIVERY_PATIENCE = Duration.ofSeconds(3);
+
     private final int shard;
     private final Node node;
     private final Node replica;
@@ -47,13 +51,20 @@ final class AnchoredLedger {
     private final LeaderPoller leaderPoller;
     private final Duty polling;
 
+    @GuardedBy("this")
+    private final HeldCheckpoints waiting;
+
     private volatile @Nullable AnchorFiles files;
     private volatile List<AnchoredCheckpoint> newest = List.of();
     private volatile @Nullable Checkpoint offered;
     private volatile AnchorFailure failure = AnchorFailure.NONE;
     private volatile boolean held;
     private volatile boolean closed;
-    private long offeredAt;
+
+    /** The size of the last checkpoint that was taken since this server leads, or 0; and when. Only the polls use them. */
+    private long takenBlocks;
+
+    private long takenAt;
 
     AnchoredLedger(
             int shard,
@@ -61,7 +72,9 @@ final class AnchoredLedger {
             Environment environment,
             Path dataDirectory,
             Duration interval,
-            List<Anchor> anchors) {
+            List<Anchor> anchors,
+            BackupProgress backup) {
+        this.waiting = new HeldCheckpoints(shard, backup);
         this.shard = shard;
         this.node = node;
         this.replica = node.ledger(shard);
@@ -102,7 +115,8 @@ final class AnchoredLedger {
                 follow();
                 return StepResult.STANDBY;
             }
-            offer(blocks);
+            release(); // Also while no new checkpoint can be signed.
+            take(blocks);
             return StepResult.DONE;
         } catch (UnavailableException e) {
             withdraw();
@@ -115,22 +129,23 @@ final class AnchoredLedger {
     }
 
     /** A delivery that fails need not wait for the end of its pause to learn that it has nothing to send. */
-    private void withdraw() {
+    private synchronized void withdraw() {
+        takenBlocks = 0;
+        waiting.clear();
         if (offered != null) {
             offered = null;
             deliveries.forEach(each -> each.duty.wake());
         }
     }
 
-    private void offer(long blocks) throws IOException {
-        Checkpoint last = offered;
+    private void take(long blocks) throws IOException {
         long now = System.nanoTime();
-        if (last != null && (now - offeredAt < intervalNanos || last.treeSize() == blocks)) {
+        if (takenBlocks > 0 && (now - takenAt < intervalNanos || takenBlocks == blocks)) {
             return;
         }
         Checkpoint checkpoint = replica.cosignedCheckpoint();
         try {
-            if (last == null) {
+            if (takenBlocks == 0) {
                 // The files may have been moved away to end an alarm.
                 reload();
             }
@@ -142,8 +157,61 @@ final class AnchoredLedger {
             throw new InconsistentException(e.getMessage() + ", says this server's own record in anchors/");
         }
         failure = AnchorFailure.NONE;
-        offeredAt = now;
-        offered = checkpoint;
+        takenAt = now;
+        takenBlocks = checkpoint.treeSize();
+        synchronized (this) {
+            waiting.add(checkpoint, now);
+        }
+        release();
+    }
+
+    /** Offers the newest checkpoint that need not wait for the backup. */
+    synchronized void release() {
+        Checkpoint next = waiting.release(System.nanoTime());
+        if (next != null) {
+            offered = next;
+            deliveries.stream().filter(AnchorDelivery::works).forEach(each -> each.duty.wake());
+        }
+    }
+
+    /** As {@link AnchorScheduler#hurry}. */
+    void hurry(long blocks) throws IOException {
+        ClusterRole role = replica.clusterRole();
+        if (role == null || role.leads()) {
+            hurryHere(blocks);
+            return;
+        }
+        AnchorUpdate news = leaderPoller.hurry(replica.leaderId(), blocks, DELIVERY_PATIENCE.plusSeconds(1));
+        if (news != null) {
+            keepNewest(news);
+        }
+    }
+
+    /** The leader's part of {@link #hurry}. Blocks that do not exist yet would switch the waiting off for long. */
+    void hurryHere(long blocks) throws IOException {
+        if (blocks <= blocks()) {
+            synchronized (this) {
+                waiting.want(blocks);
+            }
+            release();
+            awaitDelivery(blocks, System.nanoTime());
+        }
+    }
+
+    /** If the offered checkpoint has some blocks, waits a little until all working anchors have it. */
+    synchronized void awaitDelivery(long blocks, long sinceNanos) {
+        Checkpoint sent = offered;
+        if (sent == null || sent.treeSize() < blocks) {
+            return;
+        }
+        try {
+            while (System.nanoTime() - sinceNanos < DELIVERY_PATIENCE.toNanos()
+                    && deliveries.stream().anyMatch(each -> each.works() && each.acceptedBlocks() < sent.treeSize())) {
+                wait(LOOK.toMillis());
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
     }
 
     private void follow() throws IOException {
@@ -154,14 +222,18 @@ final class AnchoredLedger {
         for (AnchoredCheckpoint stamp : news.stamps()) {
             keepStamp(stamp);
         }
+        keepNewest(news);
+        leaderPoller.markStored(news);
+        deliveries.forEach(
+                each -> each.adoptLeaderFailure(news.troubles().getOrDefault(each.anchor.name(), AnchorFailure.NONE)));
+    }
+
+    private synchronized void keepNewest(AnchorUpdate news) throws IOException {
         for (AnchoredCheckpoint each : news.newest()) {
             if (!each.acceptances().stream().allMatch(acceptance -> has(acceptance, each.size()))) {
                 add(each);
             }
         }
-        leaderPoller.markStored(news);
-        deliveries.forEach(
-                each -> each.adoptLeaderFailure(news.troubles().getOrDefault(each.anchor.name(), AnchorFailure.NONE)));
     }
 
     /** Whether an acceptance is stored, or a newer one of its anchor. */
@@ -230,6 +302,7 @@ final class AnchoredLedger {
     synchronized void add(AnchoredCheckpoint accepted) throws IOException {
         if (!closed) {
             newest = files().add(accepted);
+            notifyAll();
         }
     }
 

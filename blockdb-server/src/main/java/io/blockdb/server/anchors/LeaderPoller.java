@@ -8,9 +8,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks the leader of one ledger for its news from time to time, and never waits for the answer.
+ * Asks the leader of one ledger for its news from time to time.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: {@link #hurry} in any thread. The rest never waits, and runs in one thread at a time.
  */
 final class LeaderPoller {
     private static final long PAUSE_MAX_NANOS = TimeUnit.SECONDS.toNanos(5);
@@ -48,6 +48,17 @@ final class LeaderPoller {
             return answer.isCompletedExceptionally() ? null : AnchorUpdate.decode(answer.join());
         }
         return null;
+    }
+
+    /** Null if the leader does not answer. One of an older release does not, and holds no checkpoint back. */
+    @Nullable
+    AnchorUpdate hurry(String currentLeader, long blocks, Duration patience) throws IOException {
+        byte[] none = new byte[0];
+        byte[] answer = node.ask(currentLeader, new AnchorUpdate.HurryRequest(shard, blocks).encode())
+                .exceptionally(failure -> none)
+                .completeOnTimeout(none, patience.toMillis(), TimeUnit.MILLISECONDS)
+                .join();
+        return answer.length == 0 ? null : AnchorUpdate.decode(answer);
     }
 
     /** The news are stored. */

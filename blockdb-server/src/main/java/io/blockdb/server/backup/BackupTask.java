@@ -14,6 +14,7 @@ import io.blockdb.db.copies.BucketMaintenance;
 import io.blockdb.db.copies.BucketPolicy;
 import io.blockdb.db.duty.Duty;
 import io.blockdb.db.duty.StepResult;
+import io.blockdb.server.anchors.BackupProgress;
 import io.blockdb.server.config.BackupSettings;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.metrics.Metrics;
@@ -30,6 +31,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -81,6 +83,7 @@ public final class BackupTask implements AutoCloseable {
 
     private final NodeBackupHost host;
     private final MemberCopies copies;
+    private final BackupProgress progress;
     private final Duty copying;
 
     /** These three share a thread. A bucket that refuses one of them must not hold up the others. */
@@ -99,6 +102,9 @@ public final class BackupTask implements AutoCloseable {
     /** The bucket has all that was written before this time, or since this node leads if that is later. */
     private volatile long completeNanos;
 
+    /** By shard: the blocks of this node's last complete upload. */
+    private volatile List<Long> restorable = List.of();
+
     /** How many threads wait for an erasure or a round. */
     private final AtomicInteger waiting = new AtomicInteger();
 
@@ -112,6 +118,9 @@ public final class BackupTask implements AutoCloseable {
     private volatile boolean finished;
 
     private volatile boolean lastWritesMissing;
+
+    /** Whether the anchors need an upload before it is due. */
+    private final AtomicBoolean uploadWanted = new AtomicBoolean();
 
     /** When the next upload is due. Only the rounds use it. */
     private long uploadAtNanos = System.nanoTime();
@@ -185,6 +194,7 @@ public final class BackupTask implements AutoCloseable {
         this.backup = bucket == null
                 ? null
                 : new ContinuousBackup(bucket, keys, BucketPolicy.of(lock), host, shards, feed.cuts());
+        this.progress = backup == null ? BackupProgress.NONE : new LeaderProgress(node, this::restorableBlocks);
         all.forEach(duties.ofServer()::add);
         if (backup != null) {
             Duty.start("backup-maintenance", null, List.of(erasing, locking, packing));
@@ -211,6 +221,23 @@ public final class BackupTask implements AutoCloseable {
     /** The list of backup copies, which the continuous backup keeps too. */
     public MemberCopies copies() {
         return copies;
+    }
+
+    /** How far the backup is, whichever member writes it. */
+    public BackupProgress progress() {
+        return progress;
+    }
+
+    private long restorableBlocks(int shard, boolean urgent) {
+        if (hasStopped()) {
+            return Long.MAX_VALUE;
+        }
+        // A backup that fails or waits keeps its own pauses.
+        if (urgent && copying.failure() == null && !isWaiting() && !uploadWanted.getAndSet(true)) {
+            copying.wake();
+        }
+        List<Long> blocks = restorable;
+        return blocks.isEmpty() ? 0 : blocks.get(shard);
     }
 
     private @Nullable String finding(Function<BucketMaintenance, @Nullable String> question) {
@@ -409,7 +436,7 @@ public final class BackupTask implements AutoCloseable {
             feed.requireNotBehind(ContinuousBackup.endOf(Objects.requireNonNull(bucket), keys));
             compared = true;
         }
-        if (begin - uploadAtNanos < 0 && waiting.get() == 0) {
+        if (!uploadWanted.getAndSet(false) && begin - uploadAtNanos < 0 && waiting.get() == 0) {
             writer.watch();
             return StepResult.DONE;
         }
@@ -420,6 +447,7 @@ public final class BackupTask implements AutoCloseable {
         completeNanos = begin;
         uploadAtNanos = begin + interval.toNanos();
         uploaded = last;
+        restorable = writer.restorableBlocks();
         host.rememberBackup();
         copies.learn(writer.mergeCopies(copies.known()));
         if (last

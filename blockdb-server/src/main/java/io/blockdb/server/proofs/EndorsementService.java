@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Moves proofs under a checkpoint that witnesses have cosigned or an authority has stamped. It takes what the anchors
- * have brought, and never waits for them. A proof shows no more than before, so no further right is needed.
+ * have brought, and waits only for a checkpoint that is on its way.
+ * A proof shows no more than before, so no further right is needed.
  *
  * <p>Threading: any thread. Calls block.
  */
@@ -67,6 +68,10 @@ public final class EndorsementService {
 
     private Checkpoint covering(int shard, long height, Wanted wanted) throws IOException {
         Checkpoint found = EndorsedNotes.covering(anchors.newest(shard), height, wanted);
+        if (found == null) {
+            anchors.hurry(shard, height + 1);
+            found = EndorsedNotes.covering(anchors.newest(shard), height, wanted);
+        }
         if (found == null) {
             throw new StoreException(ErrorCode.CONFLICT, EndorsedNotes.missing(height, wanted));
         }

@@ -59,7 +59,8 @@ class AnchorSchedulerTest {
             node = EmbeddedNode.start(temp.resolve("db"), config.options(), "n", "localhost:1", 0);
             node.awaitOpen();
             duties = new NodeDuties(node);
-            anchors = new AnchorScheduler(config, node, Environment.system(), List.of(further), duties);
+            anchors = new AnchorScheduler(
+                    config, node, Environment.system(), List.of(further), BackupProgress.NONE, duties);
             anchors.start();
         }
 

@@ -3,6 +3,7 @@ package io.blockdb.server.http;
 import io.blockdb.db.Timings;
 import io.blockdb.server.admin.LedgerServices;
 import io.blockdb.server.anchors.AnchorScheduler;
+import io.blockdb.server.anchors.BackupProgress;
 import io.blockdb.server.anchors.WitnessSetup;
 import io.blockdb.server.backup.BackupTask;
 import io.blockdb.server.config.ServerConfig;
@@ -57,7 +58,8 @@ final class FaultyServer implements AutoCloseable {
         MemoryBudget memory = MemoryBudget.ofHeap();
         this.feed = Feed.of(node, FeedLimits.of(config), memory);
         this.transactions = new OpenTransactions(node, config, memory);
-        AnchorScheduler anchors = new AnchorScheduler(config, node, disk.environment(), List.of(), duties);
+        AnchorScheduler anchors =
+                new AnchorScheduler(config, node, disk.environment(), List.of(), BackupProgress.NONE, duties);
         this.http = new Api(
                         config,
                         node,

@@ -6,6 +6,7 @@ import io.blockdb.io.Environment;
 import io.blockdb.ledger.DiskFullException;
 import io.blockdb.server.admin.LedgerServices;
 import io.blockdb.server.anchors.AnchorScheduler;
+import io.blockdb.server.anchors.BackupProgress;
 import io.blockdb.server.anchors.WitnessSetup;
 import io.blockdb.server.backup.BackupTask;
 import io.blockdb.server.config.ServerConfig;
@@ -152,7 +153,8 @@ public final class TrialServer implements AutoCloseable {
         duties = new NodeDuties(failing);
         metrics = new Metrics(failing, new Timings(), warnings, duties, "1.2.3");
         feed = new Feed(new NodeFeedSource(failing), FeedLimits.of(config));
-        AnchorScheduler anchors = new AnchorScheduler(config, failing, Environment.system(), List.of(), duties);
+        AnchorScheduler anchors =
+                new AnchorScheduler(config, failing, Environment.system(), List.of(), BackupProgress.NONE, duties);
         MonitoringSources monitoring = new MonitoringSources(metrics, warnings, anchors, "1.2.3", System.nanoTime());
 
         transactions = new OpenTransactions(failing, config, memory);

@@ -109,7 +109,8 @@ class RemoteClusterTest {
         server.json(
                 200,
                 "{'success':true,'erased_sequence':3,'sequence_number':5,'height':4,'block_hash':'" + "ab".repeat(32)
-                        + "','timestamp':1700000000000000,'carried_out':true,'quarantined_copies':[],'backups':[],"
+                        + "','timestamp':1700000000000000,'carried_out':true,'quarantined_copies':[],'backups':['eve'],"
+                        + "'member_backups':[{'id':'node3','backups':['eve'],'incomplete':true}],"
                         + "'erased_everywhere':false,'members':["
                         + "{'id':'node1','reachable':true,'overwritten':true,'log_purged':true},"
                         + "{'id':'node2','reachable':true,'overwritten':true,'log_purged':false},"
@@ -125,6 +126,8 @@ class RemoteClusterTest {
                 node2 still has the value in its Raft log
                 node3 does not answer; it erases the value when it returns
                 Repeat the command to check again
+                A copy may remain in the backup eve on node3; erasures do not change backups
+                node3 has not listed its backup copies, and may have more. Start or upgrade it, and repeat the command
                 """, erased.err());
         assertEquals(0, erased.exit());
     }

@@ -20,6 +20,7 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -89,7 +90,7 @@ public final class MemberCopies {
     }
 
     CopyList known() {
-        return known.get();
+        return Objects.requireNonNull(known.get());
     }
 
     /** Adds a list. The duty stores it. */

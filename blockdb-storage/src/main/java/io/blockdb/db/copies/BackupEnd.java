@@ -6,6 +6,7 @@ import io.blockdb.db.BackupRefusedException;
 import io.blockdb.ledger.LedgerBlock;
 import java.io.IOException;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,7 +27,7 @@ public record BackupEnd(String url, List<Shard> shards, CopyList copies) {
 
     /** Whether this may be the backup of a ledger. */
     public boolean isOf(@Nullable LedgerId ledger) {
-        return shards.stream().anyMatch(shard -> shard.ledger == null || shard.ledger.equals(ledger));
+        return shards.stream().anyMatch(shard -> shard.ledger == null || Objects.equals(shard.ledger, ledger));
     }
 
     /**

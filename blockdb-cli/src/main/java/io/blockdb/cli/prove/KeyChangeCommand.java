@@ -68,7 +68,8 @@ abstract class KeyChangeCommand extends BaseCommand {
         if (all.size() == 1) {
             all.get(0).signing(db -> change(db, change, isShard(db), done));
         } else {
-            changeEach(targets(all, change), change, done);
+            List<Target> targets = targets(all, change);
+            changeEach(change == KeyChange.ROTATE ? readyToRotate(all, targets) : targets, change, done);
         }
         if (done.isEmpty()) {
             messages().note(NOTHING_LOST + ", so nothing was changed");
@@ -142,9 +143,8 @@ abstract class KeyChangeCommand extends BaseCommand {
         List<Integer> elsewhere = new ArrayList<>();
         for (int i = 0; i < all.size(); i++) {
             DatabaseProvider source = all.get(i);
-            String name = server == null ? String.valueOf(source.directory()) : "shard " + i;
             if (holders == null || holders.isHere(i)) {
-                targets.add(new Target(source, name, holders == null ? Set.of() : holders.others(i)));
+                targets.add(new Target(source, name(all, i), holders == null ? Set.of() : holders.others(i)));
             } else {
                 elsewhere.add(i);
             }
@@ -156,11 +156,45 @@ abstract class KeyChangeCommand extends BaseCommand {
             messages()
                     .note("this member has no keys of shards " + elsewhere + ": run the command on their members too");
         }
-        return change == KeyChange.ROTATE ? preparedOrAll(targets) : targets;
+        return targets;
+    }
+
+    /**
+     * The shards to rotate, once none is likely to fail. Verifiers need the new list of keys as soon as one key is retired, and
+     * that list needs every shard. Preparing a key takes all steps of a rotation but the last.
+     */
+    private List<Target> readyToRotate(List<DatabaseProvider> all, List<Target> targets) throws IOException {
+        for (int shard = 0; shard < all.size(); shard++) {
+            check(name(all, shard), all.get(shard), db -> db.proofs().checkpoint());
+        }
+        List<Target> prepared = prepared(targets);
+        if (!prepared.isEmpty()) {
+            return prepared;
+        }
+        for (Target target : targets) {
+            check(target.name(), target.source(), db -> db.maintenance().changeKey(KeyChange.PREPARE, author));
+        }
+        return targets;
+    }
+
+    private static String name(List<DatabaseProvider> all, int number) {
+        Path directory = all.get(number).directory();
+        return directory == null ? "shard " + number : directory.toString();
+    }
+
+    private void check(String name, DatabaseProvider source, DatabaseProvider.Work<?> trial) throws IOException {
+        try {
+            source.signing(trial);
+        } catch (IOException e) {
+            messages()
+                    .note("no key was retired, because " + name + " has failed. Correct that, and run 'key prepare' and"
+                            + " 'key rotate'. To change one shard now, add --ledger ID");
+            throw e;
+        }
     }
 
     /** A rotation that has ended halfway is repeated. It must not give the finished shards keys that nobody knows. */
-    private List<Target> preparedOrAll(List<Target> targets) throws IOException {
+    private List<Target> prepared(List<Target> targets) throws IOException {
         List<Target> prepared = new ArrayList<>();
         for (Target target : targets) {
             List<String> names = target.source().reading(db -> db.proofs().keys()).stream()
@@ -174,6 +208,6 @@ abstract class KeyChangeCommand extends BaseCommand {
         if (!prepared.isEmpty() && prepared.size() < targets.size()) {
             messages().note("only the shards with a prepared key are changed; repeat the command to change all");
         }
-        return prepared.isEmpty() ? targets : prepared;
+        return prepared;
     }
 }

@@ -29,6 +29,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntSupplier;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.ratis.protocol.RaftPeer;
@@ -59,6 +60,7 @@ final class LocalReplicas implements Holder, RaftMember.LedgerInitializer {
     private final Set<Integer> leaving = ConcurrentHashMap.newKeySet();
     private final AtomicIntegerArray inUse = new AtomicIntegerArray(ShardLayout.SHARDS_MAX);
     private volatile boolean stopping;
+    private volatile Supplier<@Nullable String> erasurePause = () -> "this member is starting";
 
     /** @param data the data directory */
     LocalReplicas(RaftHost host, Calls calls, Path data) {
@@ -111,7 +113,18 @@ final class LocalReplicas implements Holder, RaftMember.LedgerInitializer {
     }
 
     private RaftMember open(int shard) throws IOException {
-        return host.add(shard, new RaftMember(host, shard, host.config.at(directory(shard), options(shard)), this));
+        RaftMember member = new RaftMember(host, shard, host.config.at(directory(shard), options(shard)), this);
+        guardErasure(member);
+        return host.add(shard, member);
+    }
+
+    /** Must follow each opening of a replica's database, before the replica can lead. */
+    private void guardErasure(RaftMember member) {
+        member.openDatabase().retention().pauseWhile(() -> erasurePause.get());
+    }
+
+    void pauseErasureWhile(Supplier<@Nullable String> reason) {
+        erasurePause = reason;
     }
 
     @Override
@@ -119,6 +132,7 @@ final class LocalReplicas implements Holder, RaftMember.LedgerInitializer {
         requireRunning();
         if (first.openDatabase().shard().layout() == null) {
             first.whileClosed(closed -> createLedgers());
+            guardErasure(first);
         }
         for (int shard = 1; shard < host.settings.shards(); shard++) {
             if (host.member(shard) == null && Files.exists(directory(shard))) {

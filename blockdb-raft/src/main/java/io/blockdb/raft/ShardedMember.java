@@ -35,6 +35,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiFunction;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.apache.ratis.util.FileUtils;
 import org.jspecify.annotations.Nullable;
@@ -158,6 +159,11 @@ public final class ShardedMember implements AutoCloseable {
             return new StepResult(DutyStatus.State.FAILING, BUSY, problem);
         }
         return busy ? StepResult.MORE.nextIn(BUSY) : StepResult.DONE;
+    }
+
+    /** Sets what tells why no shard may erase in the background now. Until it is set, none does. */
+    public void pauseErasureWhile(Supplier<@Nullable String> reason) {
+        local.pauseErasureWhile(reason);
     }
 
     /** How the duties that concern all shards are doing. */

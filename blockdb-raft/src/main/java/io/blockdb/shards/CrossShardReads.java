@@ -293,9 +293,13 @@ public final class CrossShardReads {
         return new MergedRows(router, spec, expected, cut, memory);
     }
 
+    private List<Integer> shardsOf(@Nullable Cut cut) throws IOException {
+        return cut != null && cut.isOfFirstShard() ? List.of(0) : router.all();
+    }
+
     /** The number of entries in all ledgers up to a cut. */
     public long entries(Cut cut) throws IOException {
-        return router.each(router.all(), shard -> router.read(shard, source -> source.entries(cut))).stream()
+        return router.each(shardsOf(cut), shard -> router.read(shard, source -> source.entries(cut))).stream()
                 .mapToLong(Long::longValue)
                 .sum();
     }
@@ -374,6 +378,10 @@ public final class CrossShardReads {
             throw new IllegalArgumentException("a cut of this cluster has " + shards + " heights, but '" + cut
                     + "' has " + cut.heights().size());
         }
+        if (cut.isOfFirstShard() && !at.definitionsOnly()) {
+            throw new NotServedException("a shard had no majority when this read began, so it can list only tables and"
+                    + " holds. Begin again when 'cluster status' shows a leader for each shard");
+        }
         return cut;
     }
 
@@ -385,7 +393,7 @@ public final class CrossShardReads {
     public List<Table> tables(boolean sizes, @Nullable Cut cut) throws IOException {
         Map<TableName, Table> all = new TreeMap<>();
         for (List<Table> tables :
-                router.each(router.all(), shard -> router.read(shard, source -> source.tables(sizes, cut)))) {
+                router.each(shardsOf(cut), shard -> router.read(shard, source -> source.tables(sizes, cut)))) {
             for (Table table : tables) {
                 all.merge(
                         table.info.name(),

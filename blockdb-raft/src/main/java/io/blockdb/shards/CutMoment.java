@@ -251,7 +251,7 @@ record CutMoment(CrossShardReads reads, Replica first, Cut cut, ReadPoint at, lo
         for (CrossShardReads.Table table : found) {
             tables.add(new Table(
                     table.info(),
-                    sizes ? table.size() : null,
+                    sizes && !cut.isOfFirstShard() ? table.size() : null,
                     rules.retention(table.info().name()),
                     rules.isProved(table.info().name())));
         }

@@ -242,6 +242,12 @@ record LocalSource(LocalParticipant replica) implements Source {
     }
 
     @Override
+    public Optional<String> transactionOf(long sequence) throws IOException {
+        awaitEntry(sequence);
+        return Optional.ofNullable(database().shard().transactionOf(sequence));
+    }
+
+    @Override
     public Optional<byte[]> keyAt(TableName table, long sequence) throws IOException {
         awaitEntry(sequence);
         return Optional.ofNullable(new LocalStore(this::database).keyAt(table, 0, sequence));

@@ -1,5 +1,6 @@
 package io.blockdb.shards;
 
+import io.blockdb.base.TableName;
 import io.blockdb.db.Batch;
 import io.blockdb.db.Condition;
 import io.blockdb.db.DuplicateKeyException;
@@ -11,10 +12,12 @@ import io.blockdb.proof.ShardLayout;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -70,6 +73,11 @@ final class PartitionedBatch {
         readWriteSet(shard).conditions().add(condition);
     }
 
+    /** Lets a shard take part, even if nothing is read or written there. */
+    void include(int shard) {
+        ShardReadWriteSet unused = readWriteSet(shard);
+    }
+
     /** Only the home records the request id. */
     ShardReadWriteSet readWriteSet(int shard) {
         return shares.computeIfAbsent(
@@ -90,6 +98,15 @@ final class PartitionedBatch {
     /** Its shards without the home. */
     List<Integer> parts() {
         return shards().subList(1, shares.size());
+    }
+
+    /** The tables to which it writes keys in one of its shards. */
+    Set<TableName> writtenTables(int shard) {
+        Set<TableName> tables = new HashSet<>();
+        for (Operation operation : readWriteSet(shard).operations()) {
+            tables.add(operation instanceof Operation.Put put ? put.table() : ((Operation.Delete) operation).table());
+        }
+        return tables;
     }
 
     boolean writes() {

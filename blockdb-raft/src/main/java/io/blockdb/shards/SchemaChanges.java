@@ -1,43 +1,44 @@
 package io.blockdb.shards;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.blockdb.base.TableName;
 import io.blockdb.db.Commit;
+import io.blockdb.db.KeyRange;
 import io.blockdb.db.Operation;
 import io.blockdb.db.RefusedException;
 import io.blockdb.db.RefusedException.Reason;
 import io.blockdb.db.ShardLedger;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.TablePolicy;
-import io.blockdb.proof.StateRoot;
+import io.blockdb.service.Definition;
+import io.blockdb.shards.DefinitionVersions.Version;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates and changes tables, indexes, rules and holds in all shards, each by one transaction whose home is shard 0.
+ * Creates and changes tables, indexes, rules and holds in all shards, each by one transaction of all shards. Shard 0 is the
+ * home of an admin's change.
  *
  * <p>Threading: any thread. Calls block.
  */
 record SchemaChanges(ShardRouter router, TwoPhaseCoordinator coordinator, CrossShardReads reads) {
-    private static final TableName TABLES = TableName.of("_tables");
-    private static final TableName INDEXES = TableName.of("_indexes");
-    private static final TableName RETENTION = TableName.of("_retention");
-    private static final TableName HOLDS = TableName.of("_holds");
-    private static final TableName RULES = TableName.of("_rules");
+    private DefinitionReader reader() {
+        return new DefinitionReader(router);
+    }
 
     /** As {@code DefinitionCommitter.commit}. Returns the entries in shard 0, once all shards have theirs. */
     Commit change(List<Operation> definitions, String author) throws IOException {
         // A cluster that never had a hold may have members that cannot read a release.
         if (definitions.get(0) instanceof Operation.ReleaseHold release
-                && find(HOLDS, release.name()).isEmpty()) {
+                && reader().entry(0, Definition.Id.of(release)).isEmpty()) {
             throw new RefusedException(
                     Reason.NO_SUCH_HOLD, List.of(0), "there is no hold '" + release.name() + "', or it was released");
+        }
+        if (areInForce(definitions)) {
+            return existing(definitions.get(definitions.size() - 1));
         }
         List<Operation> left = declaring(definitions);
         raiseLevel(definitions);
@@ -69,6 +70,93 @@ record SchemaChanges(ShardRouter router, TwoPhaseCoordinator coordinator, CrossS
         }
     }
 
+    /** Whether shard 0 can tell alone that a command only repeats an earlier one. A repeated release or deletion is an error. */
+    private boolean areInForce(List<Operation> definitions) throws IOException {
+        for (Operation each : definitions) {
+            if (each instanceof Operation.ReleaseHold
+                    || each instanceof Operation.DeleteIndex
+                    || (each instanceof Operation.CreateTable && definitions.size() > 1)) {
+                return false;
+            }
+            Version stored = reader().version(0, Definition.Id.of(each));
+            if (stored.sequence() < 0 || !stored.definition().fulfils(each)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** As {@link #change}, for definitions in which the shards differ. Each shard gets those that it lacks. */
+    Commit settle(List<Operation> definitions, String author) throws IOException {
+        PartitionedBatch partitioned = withAllShards(0, author);
+        for (Operation definition : definitions) {
+            for (Version stored : reader().versions(Definition.Id.of(definition), router.all())
+                    .all()) {
+                if (!stored.definition().fulfils(definition)) {
+                    partitioned.write(stored.shard(), definition);
+                }
+            }
+        }
+        if (!partitioned.writes()) {
+            return change(definitions, author);
+        }
+        raiseLevel(definitions);
+        return commit(partitioned);
+    }
+
+    /**
+     * Takes the shards that are behind one step towards the goal of a difference. Returns false if it has changed since it was read.
+     *
+     * <p>A batch cannot have a condition on a system table. So the home is a shard that writes nothing. The others lock the
+     * definition with their parts, and it is read again before the commit.
+     */
+    boolean copy(DefinitionVersions difference) throws IOException {
+        Version goal = Objects.requireNonNull(difference.goal());
+        PartitionedBatch partitioned = withAllShards(goal.shard(), "");
+        List<Operation> steps = new ArrayList<>();
+        for (Version stored : difference.all()) {
+            if (!stored.agreesWith(goal)) {
+                Operation step = stored.definition().stepTo(goal.definition());
+                if (step instanceof Operation.CreateTable create && hasKeys(stored.shard(), create.table())) {
+                    // The table stays write-once there, but must take holds and rules.
+                    step = new Operation.AlterTable(create.table(), create.erasable());
+                }
+                partitioned.write(stored.shard(), step);
+                steps.add(step);
+            }
+        }
+        raiseLevel(steps);
+        return coordinator.commitIf(
+                coordinator.newId() + Definition.COPY_SUFFIX,
+                partitioned,
+                () -> difference.areUnchangedIn(reader().versions(difference.id(), router.all())));
+    }
+
+    private boolean hasKeys(int shard, TableName table) throws IOException {
+        ShardScanSpec keys = new ShardScanSpec(table, KeyRange.all(), false, true, false);
+        return !router.read(shard, source -> source.list(keys, 1, null)).rows().isEmpty();
+    }
+
+    /** Every shard records every change, because after a loss that shows which one is behind. */
+    private PartitionedBatch withAllShards(int home, String author) throws IOException {
+        PartitionedBatch partitioned = new PartitionedBatch(router.layout(), author, null);
+        partitioned.include(home);
+        router.all().forEach(partitioned::include);
+        return partitioned;
+    }
+
+    private Commit commit(PartitionedBatch partitioned) throws IOException {
+        ShardCommit written = coordinator.write(partitioned);
+        Commit commit = written.commit();
+        coordinator.endNow(
+                new Operation.EndPart(
+                        Objects.requireNonNull(written.transaction()),
+                        commit.sequence()
+                                + partitioned.readWriteSet(0).operations().size()),
+                partitioned.parts());
+        return commit;
+    }
+
     /** A table that was never created exists only in the shards that have one of its keys. So it is created now. */
     private List<Operation> declaring(List<Operation> definitions) throws IOException {
         TableName table = neededTable(definitions.get(0));
@@ -97,22 +185,10 @@ record SchemaChanges(ShardRouter router, TwoPhaseCoordinator coordinator, CrossS
 
     /** The table that must exist for a definition, or null. */
     private static @Nullable TableName neededTable(Operation definition) {
-        if (definition instanceof Operation.AlterTable alter) {
-            return alter.table();
-        }
-        if (definition instanceof Operation.SetProved set) {
-            return set.table();
-        }
-        if (definition instanceof Operation.SetRule set) {
-            return set.table();
-        }
-        if (definition instanceof Operation.SetRetention set) {
-            return set.table();
-        }
-        if (definition instanceof Operation.PlaceHold hold) {
-            return hold.table();
-        }
-        return definition instanceof Operation.CreateIndex index && !index.unique() ? index.table() : null;
+        boolean needsNone = definition instanceof Operation.CreateTable
+                || definition instanceof Operation.DeleteIndex
+                || (definition instanceof Operation.CreateIndex index && index.unique());
+        return needsNone ? null : Definition.tableOf(definition);
     }
 
     /** Shard 0 goes first. It has all members, so it refuses if any of them runs an older release. */
@@ -131,14 +207,9 @@ record SchemaChanges(ShardRouter router, TwoPhaseCoordinator coordinator, CrossS
     }
 
     private Commit inAllShards(List<Operation> operations, String author) throws IOException {
-        PartitionedBatch partitioned = new PartitionedBatch(router.layout(), author, null);
+        PartitionedBatch partitioned = withAllShards(0, author);
         router.all().forEach(shard -> operations.forEach(operation -> partitioned.write(shard, operation)));
-        ShardCommit written = coordinator.write(partitioned);
-        Commit commit = written.commit();
-        coordinator.endNow(
-                new Operation.EndPart(
-                        Objects.requireNonNull(written.transaction()), commit.sequence() + operations.size()),
-                partitioned.parts());
+        Commit commit = commit(partitioned);
         // The answer for a hold or an index is its own entry, also if its table was created before it.
         int end = operations.size() - 1;
         return operations.get(end) instanceof Operation.PlaceHold
@@ -154,36 +225,8 @@ record SchemaChanges(ShardRouter router, TwoPhaseCoordinator coordinator, CrossS
     }
 
     private Commit existing(Operation operation) throws IOException {
-        if (operation instanceof Operation.CreateIndex index) {
-            return existing(INDEXES, index.table() + "/" + index.name());
-        }
-        if (operation instanceof Operation.PlaceHold hold) {
-            return existing(HOLDS, hold.name());
-        }
-        if (operation instanceof Operation.SetProved set) {
-            return existing(StateRoot.TABLE, set.table().toString());
-        }
-        if (operation instanceof Operation.SetRule set) {
-            return existing(RULES, set.table().toString());
-        }
-        if (operation instanceof Operation.SetImplicitTables) {
-            return existing(RULES, "_implicit");
-        }
-        if (operation instanceof Operation.SetRetention set) {
-            return existing(RETENTION, set.table().toString());
-        }
-        TableName table = operation instanceof Operation.AlterTable alter
-                ? alter.table()
-                : ((Operation.CreateTable) operation).table();
-        return existing(TABLES, table.toString());
-    }
-
-    private Optional<CrossShardReads.LocatedRow> find(TableName table, String key) throws IOException {
-        return router.read(0, source -> source.find(table, key.getBytes(UTF_8), null));
-    }
-
-    private Commit existing(TableName table, String key) throws IOException {
-        CrossShardReads.LocatedRow entry = find(table, key).orElseThrow();
+        CrossShardReads.LocatedRow entry =
+                reader().entry(0, Definition.Id.of(operation)).orElseThrow();
         return new Commit(
                 entry.row().sequence(),
                 1,

@@ -41,6 +41,7 @@ public final class ShardTransaction {
 
     private final ShardRouter router;
     private final TwoPhaseCoordinator coordinator;
+    private final DefinitionAgreement agreement;
     private final CrossShardReads reads;
     private final Function<TableName, TablePolicy> policies;
     private final String id;
@@ -71,6 +72,7 @@ public final class ShardTransaction {
     ShardTransaction(
             ShardRouter router,
             TwoPhaseCoordinator coordinator,
+            DefinitionAgreement agreement,
             Function<TableName, TablePolicy> policies,
             String id,
             String author,
@@ -78,6 +80,7 @@ public final class ShardTransaction {
             throws IOException {
         this.router = router;
         this.coordinator = coordinator;
+        this.agreement = agreement;
         this.reads = new CrossShardReads(router, coordinator);
         this.policies = policies;
         this.id = id;
@@ -251,6 +254,7 @@ public final class ShardTransaction {
         if (!partitioned.writes() && partitioned.shards().size() <= 1 && seen.size() <= 1) {
             return null;
         }
+        agreement.requireWritable(partitioned);
         try {
             return coordinator.commit(id, age, partitioned);
         } catch (LockedException e) {

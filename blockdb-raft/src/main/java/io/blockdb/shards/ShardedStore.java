@@ -80,6 +80,14 @@ public final class ShardedStore implements HostedStore {
                     return readHere(all, shard, keys, at);
                 }
             }
+            if (at.definitionsOnly() && at.isPresent()) {
+                return all.start(() -> new CutMoment(
+                        all.reads(),
+                        first(),
+                        all.cutForDefinitions(),
+                        at,
+                        all.reads().now()));
+            }
             return all.start(() -> CutMoment.of(all.reads(), first(), at));
         });
     }

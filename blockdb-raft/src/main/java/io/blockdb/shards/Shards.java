@@ -3,6 +3,7 @@ package io.blockdb.shards;
 import io.blockdb.base.TableName;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Commit;
+import io.blockdb.db.DutyStatus;
 import io.blockdb.db.Footprint;
 import io.blockdb.db.LockedException;
 import io.blockdb.db.OpenPart;
@@ -11,6 +12,7 @@ import io.blockdb.db.ShardLedger;
 import io.blockdb.db.Transactions;
 import io.blockdb.db.WriteBatch;
 import io.blockdb.db.duty.Duty;
+import io.blockdb.db.duty.StepResult;
 import io.blockdb.proof.ShardLayout;
 import io.blockdb.raft.RaftMember;
 import io.blockdb.raft.ShardService;
@@ -18,7 +20,9 @@ import io.blockdb.raft.ShardService.Call;
 import io.blockdb.raft.ShardedMember;
 import io.blockdb.raft.calls.BlockingCalls;
 import io.blockdb.raft.group.MemberConfig;
+import io.blockdb.service.Cut;
 import io.blockdb.service.NotServedException;
+import io.blockdb.service.Task;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -28,6 +32,7 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -45,12 +50,23 @@ public final class Shards {
 
     static final Duration READ_PATIENCE = Duration.ofSeconds(25);
 
+    /** A shard that has had no leader for this long is not just holding an election. */
+    private static final long AWAY_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    private static final long LOOK_MILLIS = 200;
+
     private final ShardedMember replicas;
     private final ShardRouter router = new ClusterRouter();
     private final ShardService<Participant> participants;
     private final ShardService<Source> sources;
     private final TwoPhaseCoordinator coordinator;
     private final CrossShardReads reads;
+    private final DefinitionAgreement agreement;
+    private final Duty comparing =
+            new Duty("shard_definitions", "keeping the definitions of the shards equal", this::compare);
+
+    /** When all shards were last seen with a majority. */
+    private volatile long completeAt = System.nanoTime();
 
     /** Answers the other members until the replicas are closed. */
     public Shards(ShardedMember replicas, MemberConfig config) {
@@ -61,14 +77,42 @@ public final class Shards {
                 Source.class, READ_PATIENCE, (shard, member) -> new LocalSource(participant(shard, member)));
         this.coordinator = new TwoPhaseCoordinator(router, config.nodeId(), micros);
         this.reads = new CrossShardReads(router, coordinator);
+        this.agreement = new DefinitionAgreement(
+                replicas.count(),
+                new SchemaChanges(router, coordinator, reads),
+                () -> first().openDatabase(),
+                shard -> replicas.lastTopology().leader(shard) != null);
         if (config.options().readOnly()) {
             return; // No part can end. One that its home has not decided is in no reader's way.
         }
+        replicas.pauseErasureWhile(agreement::erasurePause);
+        replicas.start(comparing.check(DutyStatus.State.PAUSED, agreement::problem));
         InDoubtResolver resolver = new InDoubtResolver(micros);
         replicas.start(new Duty(
                 "open_transactions",
                 "ending abandoned transactions",
                 () -> ShardedMember.result(resolver.check(led(), System.nanoTime()), resolver.problem())));
+    }
+
+    /** Every member compares, because each refuses the requests of its own clients. The leader of shard 0 copies. */
+    private StepResult compare() throws IOException {
+        if (agreement.away() == null) {
+            completeAt = System.nanoTime();
+        }
+        RaftMember first = replicas.serving(0);
+        if (first != null && !agreement.isSettled()) {
+            agreement.compareAvailable();
+            if (first.isLeader()) {
+                agreement.catchUp(difference -> true, comparing::progress);
+            } else {
+                agreement.refreshAll(comparing::progress);
+            }
+        }
+        return StepResult.DONE;
+    }
+
+    private RaftMember first() {
+        return Objects.requireNonNull(replicas.held(0));
     }
 
     private final class ClusterRouter implements ShardRouter {
@@ -147,6 +191,24 @@ public final class Shards {
         return replicas.layout();
     }
 
+    /** Whether the shards have the same definitions. Use it only once this member's replica of shard 0 has served. */
+    public DefinitionAgreement agreement() {
+        return agreement;
+    }
+
+    /** As {@link CrossShardReads#cut}. While a shard is away, it is a cut of shard 0 alone. */
+    Cut cutForDefinitions() throws IOException {
+        CompletableFuture<Cut> whole = null;
+        while (agreement.away() == null || System.nanoTime() - completeAt < AWAY_NANOS) {
+            whole = whole == null ? start(reads::cut) : whole;
+            if (Task.await(whole.thenApply(cut -> true).completeOnTimeout(false, LOOK_MILLIS, TimeUnit.MILLISECONDS))) {
+                return whole.join();
+            }
+        }
+        Source.Head head = router.read(0, source -> source.head(Source.NOW, Long.MAX_VALUE));
+        return Cut.ofFirstShard(head.height(), replicas.count());
+    }
+
     /** Reads over several shards. */
     public CrossShardReads reads() {
         return reads;
@@ -168,6 +230,12 @@ public final class Shards {
      */
     CompletableFuture<ShardCommit> write(WriteBatch batch, Executor answers) throws IOException {
         PartitionedBatch partitioned = PartitionedBatch.of(layout(), batch);
+        if (!agreement.allows(partitioned)) {
+            return start(() -> {
+                agreement.requireWritable(partitioned);
+                return coordinator.write(partitioned);
+            });
+        }
         if (!partitioned.parts().isEmpty()) {
             return coordinator.writeAsync(partitioned, answers);
         }
@@ -215,7 +283,7 @@ public final class Shards {
 
     /** Creates or alters a table, or creates or deletes an index, in all shards. Returns its entry in shard 0. */
     Commit define(List<Operation> definitions, String author) throws IOException {
-        return new SchemaChanges(router, coordinator, reads).change(definitions, author);
+        return agreement.change(definitions, author);
     }
 
     /**
@@ -224,10 +292,9 @@ public final class Shards {
      * @param id as in {@link Transactions#begin(String)}
      */
     ShardTransaction begin(String id, String author, boolean readOnly) throws IOException {
-        ShardLedger first =
-                Objects.requireNonNull(replicas.held(0)).openDatabase().shard();
+        ShardLedger first = first().openDatabase().shard();
         return new ShardTransaction(
-                router, coordinator, table -> first.table(table).policy(), id, author, readOnly);
+                router, coordinator, agreement, table -> first.table(table).policy(), id, author, readOnly);
     }
 
     /** The decision to commit a transaction, or null if there is none so far. */

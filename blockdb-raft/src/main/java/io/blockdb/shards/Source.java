@@ -200,6 +200,9 @@ interface Source {
 
     Origin origin(long sequence) throws IOException;
 
+    /** The transaction that has written an entry, if one has. Members of 0.4.0 do not know this. */
+    Optional<String> transactionOf(long sequence) throws IOException;
+
     /** The key of an entry, if there is such an entry in a table. */
     Optional<byte[]> keyAt(TableName table, long sequence) throws IOException;
 

@@ -138,6 +138,29 @@ final class TwoPhaseCoordinator {
         return Task.await(attempt(id, age, partitioned, true));
     }
 
+    /**
+     * Makes one attempt, which commits only if a condition holds while all parts are locked. Other transactions give way to it.
+     *
+     * @return whether it has committed. The parts have then ended, as far as their shards answer
+     */
+    boolean commitIf(String id, PartitionedBatch partitioned, Task<Boolean> condition) throws IOException {
+        Operation.Prepare step = new Operation.Prepare(id, router.layout().ledger(partitioned.home()), 0);
+        List<CommitRecord.Part> parts = Task.await(prepare(partitioned, step, false));
+        boolean holds = false;
+        try {
+            holds = condition.run();
+        } finally {
+            if (!holds) {
+                release(id, partitioned.parts());
+            }
+        }
+        if (holds) {
+            Commit commit = Task.await(decide(partitioned, new Operation.Decide(id, parts), step.age(), false));
+            endNow(new Operation.EndPart(id, commit.sequence() + commit.entries() - 1), partitioned.parts());
+        }
+        return holds;
+    }
+
     private CompletableFuture<ShardCommit> attempt(String id, long age, PartitionedBatch partitioned, boolean shared)
             throws IOException {
         partitioned.checkLimits();

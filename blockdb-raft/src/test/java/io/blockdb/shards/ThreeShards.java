@@ -21,12 +21,16 @@ import io.blockdb.raft.ShardService.Call;
 import io.blockdb.raft.calls.OverTheWire;
 import io.blockdb.service.Cut;
 import io.blockdb.service.NotServedException;
+import io.blockdb.testing.Directories;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.StringJoiner;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -56,6 +60,9 @@ final class ThreeShards implements AutoCloseable {
     final ShardRouter router = router((call, delivery) -> delivery.call());
     final TwoPhaseCoordinator coordinator = coordinator(router);
     final CrossShardReads reads = new CrossShardReads(router, coordinator);
+
+    /** The shards without a majority, for {@link #member}. */
+    final Set<Integer> away = new HashSet<>();
 
     private final Path root;
     private final Options options;
@@ -109,6 +116,48 @@ final class ThreeShards implements AutoCloseable {
             }
         }
         ledgers[shard] = BlockDb.open(target, options);
+    }
+
+    /** Copies all ledgers. */
+    void backUp() throws IOException {
+        close();
+        for (int shard = 0; shard < COUNT; shard++) {
+            Path copy = root.resolve("backup" + shard);
+            if (Files.exists(copy)) {
+                Directories.delete(copy);
+            }
+            Directories.copy(root.resolve("shard" + shard), copy);
+        }
+        open();
+    }
+
+    /** Takes a ledger back to the last backup. */
+    void restore(int shard) throws IOException {
+        Path directory = root.resolve("shard" + shard);
+        ledgers[shard].close();
+        Directories.delete(directory);
+        Directories.copy(root.resolve("backup" + shard), directory);
+        ledgers[shard] = BlockDb.open(directory, options);
+    }
+
+    /** What a member knows that has just started. */
+    DefinitionAgreement member() {
+        return member((call, delivery) -> delivery.call());
+    }
+
+    DefinitionAgreement member(Network network) {
+        ShardRouter own = router((call, delivery) -> {
+            if (away.stream().anyMatch(shard -> call.endsWith(" " + shard))) {
+                throw new NotServedException("no majority for " + call);
+            }
+            return network.send(call, delivery);
+        });
+        TwoPhaseCoordinator commits = coordinator(own);
+        return new DefinitionAgreement(
+                COUNT,
+                new SchemaChanges(own, commits, new CrossShardReads(own, commits)),
+                () -> ledgers[0],
+                shard -> !away.contains(shard));
     }
 
     BlockDb ledger(int shard) {
@@ -233,7 +282,13 @@ final class ThreeShards implements AutoCloseable {
 
     ShardTransaction begin(String id) throws IOException {
         return new ShardTransaction(
-                router, coordinator, table -> ledgers[0].shard().table(table).policy(), id, "", false);
+                router,
+                coordinator,
+                member(),
+                table -> ledgers[0].shard().table(table).policy(),
+                id,
+                "",
+                false);
     }
 
     /** Leaves a transaction with all parts open and no decision. */

@@ -1,6 +1,8 @@
 package io.blockdb.service;
 
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -12,6 +14,9 @@ import org.jspecify.annotations.Nullable;
  * @param heights by shard
  */
 public record Cut(List<Long> heights) {
+    /** No ledger reaches this height. So a client of any release that reads entries at such a cut gets an error. */
+    private static final long UNKNOWN = 999_999_999_999_999L;
+
     /** Copies the list. */
     public Cut {
         heights = List.copyOf(heights);
@@ -23,6 +28,18 @@ public record Cut(List<Long> heights) {
                 ? new Cut(
                         Arrays.stream(text.split("\\.", -1)).map(Long::valueOf).toList())
                 : null;
+    }
+
+    /** The moment of shard 0 while another shard is away. Only tables, rules and holds can be listed at it. */
+    public static Cut ofFirstShard(long height, int shards) {
+        List<Long> heights = new ArrayList<>(Collections.nCopies(shards, UNKNOWN));
+        heights.set(0, height);
+        return new Cut(heights);
+    }
+
+    /** Whether {@link #ofFirstShard} has made it. */
+    public boolean isOfFirstShard() {
+        return hasShards() && height(1) == UNKNOWN;
     }
 
     /** Whether it is the moment of several ledgers. */

@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param keys the only keys that will be read, or null
  * @param values receives the length of a large value before the value is read. An exception ends the read
  * @param sinceExpired whether expiry is judged at that moment instead of now
+ * @param definitionsOnly whether only tables, rules and holds will be listed
  */
 public record ReadPoint(
         Consistency consistency,
@@ -25,10 +26,11 @@ public record ReadPoint(
         @Nullable Long micros,
         @Nullable Keys keys,
         IntConsumer values,
-        boolean sinceExpired) {
+        boolean sinceExpired,
+        boolean definitionsOnly) {
     /** The present, with every write that was acknowledged before. */
     public static final ReadPoint NOW =
-            new ReadPoint(Consistency.LINEARIZABLE, 0, null, null, null, length -> {}, false);
+            new ReadPoint(Consistency.LINEARIZABLE, 0, null, null, null, length -> {}, false, false);
 
     /**
      * Some keys of one table.
@@ -40,17 +42,17 @@ public record ReadPoint(
 
     /** The same moment with another consistency. */
     public ReadPoint consistency(Consistency wanted, long lagMillis) {
-        return new ReadPoint(wanted, lagMillis, cut, micros, keys, values, sinceExpired);
+        return new ReadPoint(wanted, lagMillis, cut, micros, keys, values, sinceExpired, definitionsOnly);
     }
 
     /** The moment of a cut. If only one key is read, a cut of one height means the ledger of that key. */
     public ReadPoint cut(Cut heights) {
-        return new ReadPoint(consistency, maxLagMillis, heights, null, keys, values, sinceExpired);
+        return new ReadPoint(consistency, maxLagMillis, heights, null, keys, values, sinceExpired, definitionsOnly);
     }
 
     /** The moment after the last blocks that are not later than a time. */
     public ReadPoint time(long time) {
-        return new ReadPoint(consistency, maxLagMillis, null, time, keys, values, sinceExpired);
+        return new ReadPoint(consistency, maxLagMillis, null, time, keys, values, sinceExpired, definitionsOnly);
     }
 
     /**
@@ -77,22 +79,32 @@ public record ReadPoint(
 
     /** A moment that is valid only for some keys. With shards, only the shards of these keys are asked. */
     public ReadPoint only(TableName table, List<byte[]> wanted) {
-        return new ReadPoint(consistency, maxLagMillis, cut, micros, new Keys(table, wanted), values, sinceExpired);
+        return new ReadPoint(
+                consistency, maxLagMillis, cut, micros, new Keys(table, wanted), values, sinceExpired, definitionsOnly);
+    }
+
+    /**
+     * A moment that is valid only for listing tables, rules and holds. While a shard is away, shard 0 answers alone. It knows
+     * no sizes, and may lack tables that were never created.
+     */
+    public ReadPoint onlyDefinitions() {
+        return new ReadPoint(consistency, maxLagMillis, cut, micros, keys, values, sinceExpired, true);
     }
 
     /** The same moment, for a caller that counts its memory. */
     public ReadPoint announcing(IntConsumer lengths) {
-        return new ReadPoint(consistency, maxLagMillis, cut, micros, keys, lengths, sinceExpired);
+        return new ReadPoint(consistency, maxLagMillis, cut, micros, keys, lengths, sinceExpired, definitionsOnly);
     }
 
     /** The moment of a cut, which stands for a time. With null that is the time of its newest block. */
     public ReadPoint dated(Cut heights, @Nullable Long time) {
-        return new ReadPoint(consistency, maxLagMillis, heights, time, keys, values, sinceExpired);
+        return new ReadPoint(consistency, maxLagMillis, heights, time, keys, values, sinceExpired, definitionsOnly);
     }
 
     /** The same moment, with or without the entries that have expired since. The present has none. */
     public ReadPoint sinceExpired(boolean shown) {
-        return new ReadPoint(consistency, maxLagMillis, cut, micros, keys, values, shown && !isPresent());
+        return new ReadPoint(
+                consistency, maxLagMillis, cut, micros, keys, values, shown && !isPresent(), definitionsOnly);
     }
 
     /** Whether it names neither a cut nor a time. */

@@ -108,6 +108,12 @@ final class TableListCommand extends RecordsCommand {
                 rows.add(row.toArray());
             }
         }
+        if (now.cut().isOfFirstShard()) {
+            session()
+                    .messages()
+                    .note(
+                            "a shard has no majority, so this list has no sizes, and may lack tables that were never created");
+        }
         if (!rules.implicitTables()) {
             session().messages().note("implicit tables are off");
         }

@@ -377,7 +377,9 @@ public final class VerifyCommand extends SentenceCommand {
                     .note("this directory holds " + reports.size() + " of " + layout.count()
                             + " shards; --url verifies all of them");
         }
-        return new Verification(ShardReport.total(reports), reports);
+        VerifyReport total = ShardReport.total(reports);
+        return new Verification(
+                total.valid() && scope.isWhole() ? ShardDefinitionCheck.addTo(total, shards) : total, reports);
     }
 
     private VerifyReport verify(VerifyScope scope) throws IOException {

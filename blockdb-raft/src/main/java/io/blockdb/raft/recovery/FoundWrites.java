@@ -7,6 +7,8 @@ import io.blockdb.db.rules.TransactionsTable;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.proof.DoneRecord;
 import io.blockdb.proof.EntryLeaf;
+import io.blockdb.service.Definition;
+import java.nio.charset.StandardCharsets;
 import java.util.Set;
 
 /** Whether a part of a ledger has a write of a client. What the members write by themselves does not count. */
@@ -27,7 +29,7 @@ public enum FoundWrites {
             // A batch of erasures by age ends with its progress.
             boolean endsUpkeep = leaf.isOf(SystemTables.SWEEPS)
                     || (leaf.isOf(SystemTables.TRANSACTIONS)
-                            && !isCommit(block.value(i).value()));
+                            && (!isCommit(block.value(i).value()) || copiesDefinition(leaf)));
             ofClient = !endsUpkeep && (ofClient || !UPKEEP.contains(leaf.table()));
             if (ofClient && !leaf.joined()) {
                 return true;
@@ -39,6 +41,10 @@ public enum FoundWrites {
     /** Only the commit of a transaction counts. The members finish or abort an open one without any client. */
     private static boolean isCommit(byte[] outcome) throws CorruptionException {
         return TransactionsTable.parse(outcome).committed() && DoneRecord.parse(outcome) == null;
+    }
+
+    private static boolean copiesDefinition(EntryLeaf outcome) {
+        return new String(outcome.key(), StandardCharsets.UTF_8).endsWith(Definition.COPY_SUFFIX);
     }
 
     /** What two parts have together. */

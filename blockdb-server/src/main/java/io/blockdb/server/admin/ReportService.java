@@ -218,7 +218,9 @@ public final class ReportService {
             for (int shard = 0; shard < layout.count(); shard++) {
                 reports.add(verify(shard, Reporter.Scope.of(ShardReport.scopeOf(shard, scope, layout))));
             }
-            return new VerificationResult(ShardReport.total(reports), reports);
+            VerifyReport total = ShardReport.total(reports);
+            return new VerificationResult(
+                    total.valid() && scope.isWhole() ? all.all().agreement().verify(total) : total, reports);
         } finally {
             verifying.remove(which);
         }

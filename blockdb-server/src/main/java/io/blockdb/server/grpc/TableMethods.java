@@ -82,7 +82,8 @@ final class TableMethods {
     private static CompletableFuture<ListTablesResponse> list(GrpcCall call, ListTablesRequest request)
             throws IOException {
         GuardedStore store = call.guard().store();
-        CompletableFuture<Moment> moment = store.read(GrpcArguments.at(call, store, request.getOptions(), false));
+        CompletableFuture<Moment> moment = store.read(
+                GrpcArguments.at(call, store, request.getOptions(), false).onlyDefinitions());
         return Task.after(moment, call.workers(), () -> {
             TableRules rules = moment.join().rules();
             ListTablesResponse.Builder answer =
@@ -170,7 +171,8 @@ final class TableMethods {
     private static CompletableFuture<ListHoldsResponse> holds(GrpcCall call, ListHoldsRequest request)
             throws IOException {
         GuardedStore store = call.guard().store();
-        CompletableFuture<Moment> moment = store.read(GrpcArguments.at(call, store, request.getOptions(), false));
+        CompletableFuture<Moment> moment = store.read(
+                GrpcArguments.at(call, store, request.getOptions(), false).onlyDefinitions());
         return Task.after(moment, call.workers(), () -> {
             ListHoldsResponse.Builder answer = ListHoldsResponse.newBuilder();
             for (Hold hold : moment.join().holds()) {

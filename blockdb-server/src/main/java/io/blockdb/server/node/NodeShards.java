@@ -1,8 +1,11 @@
 package io.blockdb.server.node;
 
+import io.blockdb.base.TableName;
 import io.blockdb.db.Commit;
 import io.blockdb.db.DutyStatus;
+import io.blockdb.db.ErasedRevisions;
 import io.blockdb.db.Principals;
+import io.blockdb.db.RevisionScope;
 import io.blockdb.raft.RaftMember;
 import io.blockdb.raft.ShardService;
 import io.blockdb.raft.ShardedMember;
@@ -69,12 +72,14 @@ public final class NodeShards {
         return first;
     }
 
-    /** Waits until all shards work and this member's replicas have caught up. */
-    void awaitAll(Consumer<String> waitingFor) {
+    /** Waits until all shards work and this member's replicas have caught up. Then compares their definitions. */
+    void awaitAll(Consumer<String> waitingFor) throws IOException {
         long begin = System.nanoTime();
         while (!member.isStopped() && System.nanoTime() - begin < START_NANOS) {
             String problem = problem(created.join().replicas().topology());
             if (problem.isEmpty()) {
+                waitingFor.accept("comparing the definitions of the shards");
+                created.join().agreement().compareAvailable();
                 return;
             }
             waitingFor.accept(problem);
@@ -209,6 +214,20 @@ public final class NodeShards {
                 throw new UnavailableException("this member does not serve shard " + shard + " now");
             }
             return held;
+        }
+
+        @Override
+        public Commit erase(TableName table, byte[] key, long sequence, String reason, String author)
+                throws IOException {
+            all().agreement().requireErasable(table);
+            return super.erase(table, key, sequence, reason, author);
+        }
+
+        @Override
+        public ErasedRevisions eraseRevisions(
+                TableName table, byte[] key, RevisionScope scope, String reason, String author) throws IOException {
+            all().agreement().requireErasable(table);
+            return super.eraseRevisions(table, key, scope, reason, author);
         }
 
         /** A copy that waits for its deletion is in no group, and gets no erasure. */

@@ -334,7 +334,7 @@ public final class GuardedStore implements HostedStore {
 
     /** Fails if a write would have to create a table, and implicit tables are off. */
     public void checkImplicit(TableName table) throws IOException {
-        if (!Task.await(store.read(ReadPoint.NOW)).rules().implicitTables()
+        if (!Task.await(store.read(ReadPoint.NOW.onlyDefinitions())).rules().implicitTables()
                 && !store.table(table).declared()) {
             throw TableRules.notCreated(table, List.of());
         }

@@ -145,7 +145,7 @@ class ShardReportsTest {
         String scrape = server.get("/metrics").body();
         assertContains(scrape, "blockdb_duty_problem{duty=\"signing\",shard=\"0\"} 0");
         assertContains(scrape, "blockdb_duty_problem{duty=\"raft_log\",shard=\"0\"} 0");
-        for (String duty : List.of("shard_locations", "shard_moves", "open_transactions")) {
+        for (String duty : List.of("shard_locations", "shard_moves", "shard_definitions", "open_transactions")) {
             assertContains(scrape, "blockdb_duty_problem{duty=\"" + duty + "\"");
         }
         assertFalse(scrape.contains("duty=\"signing\",shard=\"2\""));

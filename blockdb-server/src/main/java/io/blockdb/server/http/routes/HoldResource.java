@@ -42,7 +42,7 @@ record HoldResource(LedgerResolver targets, SnapshotRead reading) {
     }
 
     private void list(Context ctx, LedgerTarget target) throws IOException {
-        reading.page(
+        reading.definitions(
                 ctx,
                 target,
                 page -> HttpReplies.success(ctx, json -> {

@@ -167,8 +167,7 @@ final class SnapshotRead {
         String ledger = target.ledger();
         String text = ctx.queryParam("cursor");
         if (text == null) {
-            ReadPoint asked = asked(ctx, target, false);
-            at(ctx, target, asked, moment -> read.with(new Page(moment, ledger, null, asked.expiryCode())));
+            firstPage(ctx, target, asked(ctx, target, false), read);
             return;
         }
         PaginationCursor.DecodedCursor cursor =
@@ -178,6 +177,17 @@ final class SnapshotRead {
                 .exceptionallyCompose(failure -> CompletableFuture.failedFuture(
                         Task.cause(failure) instanceof NoSuchMomentException ? PaginationCursor.bad() : failure));
         answer(ctx, target, moment, fixed -> read.with(new Page(fixed, ledger, cursor.position(), cursor.expiry())));
+    }
+
+    /** Reads the only page of a listing of tables or holds. */
+    void definitions(Context ctx, LedgerTarget target, HttpReplies.Reply<Page> read) throws IOException {
+        firstPage(ctx, target, asked(ctx, target, false).onlyDefinitions(), read);
+    }
+
+    private void firstPage(Context ctx, LedgerTarget target, ReadPoint asked, HttpReplies.Reply<Page> read)
+            throws IOException {
+        String ledger = target.ledger();
+        at(ctx, target, asked, moment -> read.with(new Page(moment, ledger, null, asked.expiryCode())));
     }
 
     /** Reads at a moment. */

@@ -59,7 +59,7 @@ record TableResource(LedgerResolver targets, SnapshotRead reading) {
 
     private void list(Context ctx, LedgerTarget target) throws IOException {
         boolean sizes = HttpArguments.flag(ctx, "sizes");
-        reading.page(
+        reading.definitions(
                 ctx,
                 target,
                 page -> HttpReplies.success(ctx, json -> {

@@ -1,0 +1,382 @@
+package io.blockdb.shards;
+
+import io.blockdb.base.TableName;
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.Commit;
+import io.blockdb.db.Operation;
+import io.blockdb.db.RefusedException;
+import io.blockdb.db.RefusedException.Reason;
+import io.blockdb.db.VerifyReport;
+import io.blockdb.service.Definition;
+import io.blockdb.service.DefinitionMismatch;
+import io.blockdb.service.NotServedException;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.IntPredicate;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * What one member knows about whether all shards have the same definitions, and what it refuses until they do.
+ *
+ * <p>Definitions differ only after a shard has lost blocks, and a cluster takes such a shard only while it is formed. So a
+ * member compares each shard once after its start. From then on it reads only the definitions that differed. Nothing is
+ * stored: a shard that was not compared yet takes no writes, and nothing is erased.
+ *
+ * <p>Threading: any thread. Methods that throw {@link IOException} may block.
+ */
+public final class DefinitionAgreement {
+    private static final Logger LOG = LoggerFactory.getLogger(DefinitionAgreement.class);
+
+    /** After these refusals, the same copy may succeed later. */
+    private static final Set<Reason> PASSING = Set.of(Reason.LOCKED, Reason.TRANSACTION_ENDED, Reason.OLDER_MEMBER);
+
+    private final List<Integer> all;
+    private final ShardRouter router;
+    private final DefinitionReader reader;
+    private final SchemaChanges changes;
+    private final Supplier<BlockDb> first;
+    private final IntPredicate available;
+    private final Lock comparing = new ReentrantLock();
+    private final Lock copying = new ReentrantLock(true);
+
+    /** A shard is added after its differences, so read this set before them. */
+    private final Set<Integer> compared = ConcurrentHashMap.newKeySet();
+
+    private final Map<Definition.Id, DefinitionVersions> differences = new ConcurrentSkipListMap<>();
+
+    /** The copies that a ledger has refused since any difference last changed. Each attempt leaves entries. */
+    private final Set<Definition.Id> refused = ConcurrentHashMap.newKeySet();
+
+    /**
+     * @param first this member's replica of shard 0. It may lag, but must have served since the start
+     * @param available whether a shard had a majority a moment ago
+     */
+    DefinitionAgreement(int shards, SchemaChanges changes, Supplier<BlockDb> first, IntPredicate available) {
+        this.all = IntStream.range(0, shards).boxed().toList();
+        this.router = changes.router();
+        this.reader = new DefinitionReader(router);
+        this.changes = changes;
+        this.first = first;
+        this.available = available;
+    }
+
+    // ---- Comparing
+
+    /** Compares the available shards that were not compared yet. One that does not answer is left for the next call. */
+    public void compareAvailable() throws IOException {
+        compare(List.of());
+    }
+
+    /** @param needed shards that must be compared afterwards */
+    private void compare(Collection<Integer> needed) throws IOException {
+        List<Integer> shards = reachable(needed);
+        if (compared.containsAll(shards)) {
+            return;
+        }
+        for (int shard : needed) {
+            if (!compared.contains(shard)) {
+                // Wait for a shard that is away without the lock.
+                Source.Head unused = router.read(shard, source -> source.head(Source.NOW, Long.MAX_VALUE));
+            }
+        }
+        comparing.lock();
+        try {
+            // Two shards may agree, and both lack what a third one has. So none counts before all are read.
+            List<Integer> read = new ArrayList<>(List.of(0));
+            for (int shard : shards.subList(1, shards.size())) {
+                if (!compared.contains(shard) && tryToCompare(shard, needed.contains(shard))) {
+                    read.add(shard);
+                }
+            }
+            compared.addAll(read);
+        } finally {
+            comparing.unlock();
+        }
+    }
+
+    private boolean tryToCompare(int shard, boolean needed) throws IOException {
+        try {
+            compareWithFirst(shard).forEach(each -> LOG.warn("{}. {}", each.text(), each.advice()));
+            return true;
+        } catch (IOException e) {
+            if (needed) {
+                throw e;
+            }
+            LOG.debug("the definitions of shard {} are compared later", shard, e);
+            return false;
+        }
+    }
+
+    /** Records what differs in a shard. Returns the mismatches that nothing can settle, which are in nobody's way. */
+    private List<DefinitionMismatch> compareWithFirst(int shard) throws IOException {
+        List<DefinitionMismatch> permanent = new ArrayList<>();
+        for (Definition.Kind kind : Definition.Kind.values()) {
+            // This needs no majority of shard 0. The replica may lag, so each mismatch is read again.
+            for (DefinitionMismatch found : DefinitionMismatch.between(
+                    Definition.all(kind, first.get().snapshot()), shard, reader.list(shard, kind))) {
+                if (found.isPermanent()) {
+                    permanent.add(found);
+                } else if (!differences.containsKey(found.first().id())) {
+                    refresh(found.first().id(), List.of(shard));
+                }
+            }
+        }
+        return permanent;
+    }
+
+    private List<Integer> reachable(Collection<Integer> needed) {
+        return all.stream()
+                .filter(shard -> shard == 0 || needed.contains(shard) || available.test(shard))
+                .toList();
+    }
+
+    /** Reads a definition again. A difference ends only if all shards that were compared, or had a part in it, answer. */
+    private void refresh(Definition.Id id, Collection<Integer> needed) throws IOException {
+        List<Integer> shards = reachable(needed);
+        DefinitionVersions known = differences.get(id);
+        if (known != null && !(shards.containsAll(known.shards()) && shards.containsAll(compared))) {
+            return;
+        }
+        DefinitionVersions now = reader.versions(id, shards);
+        if (now.agree()) {
+            differences.remove(id);
+        } else {
+            differences.put(id, now);
+        }
+        if (known != null && !known.areUnchangedIn(now)) {
+            refused.clear();
+        }
+    }
+
+    /** Compares all shards again, and adds what differs to the report of a verification. */
+    public VerifyReport verify(VerifyReport report) throws IOException {
+        String away = away();
+        if (away != null) {
+            return DefinitionMismatch.addTo(
+                    report, List.of(), List.of("the definitions of the shards were not compared, because " + away));
+        }
+        refreshAll(() -> {});
+        List<DefinitionMismatch> found = new ArrayList<>();
+        for (int shard : all.subList(1, all.size())) {
+            found.addAll(compareWithFirst(shard));
+        }
+        differences.values().forEach(each -> found.addAll(each.mismatches()));
+        return DefinitionMismatch.addTo(report, found, List.of());
+    }
+
+    /** Learns what other members have settled. */
+    void refreshAll(Runnable progress) throws IOException {
+        for (Definition.Id id : differences.keySet()) {
+            refresh(id, List.of());
+            progress.run();
+        }
+    }
+
+    // ---- Settling
+
+    /** Reads some differences again, and copies the newest versions to the shards that may get them without an admin. */
+    void catchUp(Predicate<DefinitionVersions> which, Runnable progress) throws IOException {
+        // One copy can make another possible: a table stays erasable until its erase_after is off.
+        for (boolean copied = true; copied; ) {
+            copied = false;
+            for (DefinitionVersions each : differences.values()) {
+                if (which.test(each)) {
+                    refresh(each.id(), List.of());
+                    copied |= copy(each.id());
+                    progress.run();
+                }
+            }
+        }
+    }
+
+    private boolean needsAdmin(DefinitionVersions difference) {
+        return difference.goal() == null || refused.contains(difference.id());
+    }
+
+    /** Returns whether the definition has changed. A shard that was not read may have a newer version, so all must take part. */
+    private boolean copy(Definition.Id id) throws IOException {
+        copying.lock();
+        try {
+            DefinitionVersions difference = differences.get(id);
+            if (difference == null
+                    || needsAdmin(difference)
+                    || !difference.shards().equals(all)
+                    || away() != null) {
+                return false;
+            }
+            if (changes.copy(difference)) {
+                LOG.info(
+                        "the shards get the newest version of a definition: {}",
+                        difference.mismatches().get(0).text());
+            }
+            refresh(id, all);
+            return true;
+        } catch (RefusedException e) {
+            LOG.info("{} of {} was not copied: {}", id.name(), id.kind().table(), e.getMessage());
+            if (!PASSING.contains(e.reason())) {
+                refused.add(id);
+            }
+            refresh(id, all); // Another member may have been quicker.
+            return false;
+        } finally {
+            copying.unlock();
+        }
+    }
+
+    /** As {@link SchemaChanges#change}. If the shards differ in what the command names, it settles that. */
+    Commit change(List<Operation> command, String author) throws IOException {
+        requireCompared(List.of(0));
+        Operation leading = command.get(0);
+        // Programs repeat their creates at every start, so these must work while a shard is away.
+        boolean creates = leading instanceof Operation.CreateTable || leading instanceof Operation.CreateIndex;
+        if (!creates || away() == null) {
+            requireCompared(all);
+            List<Definition.Id> ids = command.stream().map(Definition.Id::of).toList();
+            TableName table = Definition.tableOf(leading);
+            catchUp(each -> ids.contains(each.id()) || (table != null && each.concern(table)), () -> {});
+            // The properties of a create are meant for a new table, and never replace those that a shard has.
+            if (!(leading instanceof Operation.CreateTable) && ids.stream().anyMatch(differences::containsKey)) {
+                Commit commit = changes.settle(command, author);
+                for (Definition.Id id : ids) {
+                    refresh(id, all);
+                }
+                return commit;
+            }
+        }
+        return changes.change(command, author);
+    }
+
+    // ---- Refusing
+
+    private void requireCompared(List<Integer> shards) throws IOException {
+        if (!compared.containsAll(shards)) {
+            compare(shards);
+        }
+    }
+
+    /** Whether all shards are known to agree. */
+    boolean isSettled() {
+        return compared.size() == all.size() && differences.isEmpty();
+    }
+
+    /** Whether a batch can be written without {@link #requireWritable}. */
+    boolean allows(PartitionedBatch batch) {
+        return isSettled() || (compared.containsAll(batch.shards()) && obstacle(batch) == null);
+    }
+
+    /** @throws NotServedException if a batch writes to a table whose definitions may be out of date in that shard */
+    void requireWritable(PartitionedBatch batch) throws IOException {
+        if (allows(batch)) {
+            return;
+        }
+        requireCompared(batch.shards());
+        Set<TableName> tables = new HashSet<>();
+        batch.shards().forEach(shard -> tables.addAll(batch.writtenTables(shard)));
+        if (obstacle(batch) != null) {
+            catchUp(each -> tables.stream().anyMatch(table -> governs(each, table)), () -> {});
+        }
+        TableName table = obstacle(batch);
+        if (table != null) {
+            throw refusal("written", table);
+        }
+    }
+
+    private @Nullable TableName obstacle(PartitionedBatch batch) {
+        for (int shard : batch.shards()) {
+            for (TableName table : batch.writtenTables(shard)) {
+                if (differences.values().stream().anyMatch(each -> governs(each, table) && !each.isUpToDate(shard))) {
+                    return table;
+                }
+            }
+        }
+        return null;
+    }
+
+    private boolean governs(DefinitionVersions difference, TableName table) {
+        return difference.id().isImplicitTables()
+                ? !table.equals(TableName.DEFAULT)
+                        && !first.get().shard().table(table).declared()
+                : difference.concern(table);
+    }
+
+    /**
+     * Must return before a value of a table is erased, in whichever shard.
+     *
+     * @throws NotServedException if another shard may protect the value
+     */
+    public void requireErasable(TableName table) throws IOException {
+        try {
+            requireCompared(all);
+        } catch (IOException e) {
+            throw new NotServedException(
+                    "nothing was erased, because this member has not seen the holds of all shards since"
+                            + " its start. Ask another member, or try again when all shards are available: "
+                            + e.getMessage());
+        }
+        catchUp(each -> each.concern(table), () -> {});
+        if (differences.values().stream().anyMatch(each -> each.concern(table))) {
+            throw refusal("erased", table);
+        }
+    }
+
+    /** It names no hold, because a writer may not know of them. */
+    private static NotServedException refusal(String verb, TableName table) {
+        return new NotServedException(
+                "nothing was " + verb + ", because the shards differ in the definitions of table '" + table
+                        + "'. 'blockdb-cli verify' names the difference, and the command that settles it");
+    }
+
+    /** Why the background erasure must wait, or null. */
+    @Nullable
+    String erasurePause() {
+        String away = away();
+        if (away != null) {
+            return away + ", so no hold can be placed. Start its members: see 'cluster status'";
+        }
+        if (compared.size() < all.size()) {
+            return "the definitions of the shards were not compared yet";
+        }
+        return differences.isEmpty() ? null : "the shards differ in their definitions: see 'blockdb-cli verify'";
+    }
+
+    /** Names a shard that is not available; null if all are. */
+    @Nullable
+    String away() {
+        return all.stream()
+                .filter(shard -> !available.test(shard))
+                .findFirst()
+                .map(shard -> "shard " + shard + " has no majority")
+                .orElse(null);
+    }
+
+    /** Names a difference and what happens to it; null if there is none. One that needs an admin comes first. */
+    @Nullable
+    String problem() {
+        List<DefinitionVersions> open = List.copyOf(differences.values());
+        if (open.isEmpty()) {
+            return null;
+        }
+        DefinitionVersions shown =
+                open.stream().filter(this::needsAdmin).findFirst().orElse(open.get(0));
+        DefinitionMismatch mismatch = shown.mismatches().get(0);
+        return mismatch.text() + ". "
+                + (needsAdmin(shown)
+                        ? mismatch.advice()
+                        : "The cluster settles that by itself while all shards are available")
+                + (open.size() > 1 ? ". 'blockdb-cli verify' lists " + (open.size() - 1) + " more" : "");
+    }
+}

@@ -17,6 +17,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -306,5 +307,53 @@ class FollowAuthorsTest extends FollowFixture {
         for (int user = 1; user <= 100; user++) {
             assertTrue(records.contains("{\"user\":\"u" + user + "\",\"why\""), "u" + user);
         }
+    }
+
+    @Test
+    void aGuestIsFoundByTheRealName() throws Exception {
+        String guest = "eve_example.com#EXT#@corp.example";
+        says(0, "", cli.run("table", "alter", "public.t", "--proved"));
+        commit(say("{\"user\":\"" + guest + "\"}") + update(1));
+        cli.set("HOME", temp.toString());
+        for (String command : List.of("log", "diff", "diff --verified", "diff --proved")) {
+            says(0, "a!", search(command, guest));
+        }
+        for (String question : List.of("diff", "log")) {
+            String file = temp.resolve(question + ".html").toString();
+            says(0, "", search("evidence --question " + question + " --output " + file, guest));
+            has(
+                    "eve_example.com%23EXT%23@corp.example",
+                    cli.run("check", file, "--output", "csv").out());
+        }
+    }
+
+    private List<String> tablesInLog() {
+        return Pattern.compile("(?m)^(\\S+) .*\n@@")
+                .matcher(cli.run("log").out())
+                .results()
+                .map(found -> found.group(1))
+                .distinct()
+                .toList();
+    }
+
+    @Test
+    void theLogShowsGapsAndForeignWritesButNoBookkeeping() throws Exception {
+        for (String user : List.of(ANN, BOB, ANN, BOB)) {
+            query(user + update(1));
+        }
+        sync("t");
+        assertEquals(List.of("public.t"), tablesInLog());
+        says(0, "Removed", follow("--remove"));
+        assertEquals(List.of("postgres_transactions", "public.t"), tablesInLog());
+        says(
+                0,
+                "",
+                cli.run(
+                        "put",
+                        "position",
+                        records(client, "postgres_position").get("position"),
+                        "-t",
+                        "postgres_position"));
+        assertEquals("postgres_position", tablesInLog().get(0));
     }
 }

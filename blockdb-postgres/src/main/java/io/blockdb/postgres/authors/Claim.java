@@ -7,14 +7,27 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whom one message of the application names.
+ * Whom one message of the application or the trigger names.
  *
- * @param user null if it has no such field, and empty if the field is null or empty. It need not be valid in an author
+ * @param user null if it has no such field, and empty if the field is null or empty. It is the real name, and no substitute
  * @param reference empty if it has none
+ * @param kind what the user is
+ * @param login the database login; empty unless the trigger has sent the message
+ * @param fromTrigger whether the message has the prefix of the trigger
  */
-public record Claim(@Nullable String user, String reference) {
+public record Claim(@Nullable String user, String reference, Kind kind, String login, boolean fromTrigger) {
 
-    /** Stands for a user whose name cannot be read. Nobody else may get that user's changes. No author can have this name. */
+    /** Users of different kinds are different users, even with one name. */
+    public enum Kind {
+        /** A user of the application. */
+        USER,
+        /** The database login, because the application has set no user. */
+        LOGIN,
+        /** A user whose name cannot be read. No user of another message may get that user's changes. */
+        UNREADABLE
+    }
+
+    /** How a record lists a user whose name cannot be read. */
     private static final String UNREADABLE = "#unreadable";
 
     private static final JsonFactory JSON = JsonFactory.builder()
@@ -22,7 +35,9 @@ public record Claim(@Nullable String user, String reference) {
             .build();
 
     /** Of an object that is malformed or was cut, the fields before the damage count. */
-    public static Claim of(String message) {
+    public static Claim of(String message, boolean fromTrigger) {
+        String login = "";
+        Kind kind = Kind.USER;
         String user = null;
         String reference = "";
         if (message.stripLeading().startsWith("{")) {
@@ -36,15 +51,32 @@ public record Claim(@Nullable String user, String reference) {
                     // Only the next token shows that a value is whole: "O"Brien" does not name O.
                     next = parser.skipChildren().nextToken();
                     if (field.equals("user")) {
-                        user = scalar || value == JsonToken.VALUE_NULL ? text : UNREADABLE;
+                        user = text;
+                        kind = scalar || value == JsonToken.VALUE_NULL ? Kind.USER : Kind.UNREADABLE;
+                    } else if (fromTrigger && field.equals("login")) {
+                        login = text;
                     } else if (field.equals("reference")) {
                         reference = text;
                     }
                 }
             } catch (IOException malformed) {
-                return new Claim(user == null || user.isEmpty() ? UNREADABLE : user, reference);
+                kind = user == null || user.isEmpty() ? Kind.UNREADABLE : kind;
             }
         }
-        return new Claim(user, reference);
+        if (kind == Kind.UNREADABLE) {
+            return new Claim(UNREADABLE, reference, kind, login, fromTrigger);
+        }
+        return fromTrigger && (user == null || user.isEmpty())
+                ? new Claim(login, reference, Kind.LOGIN, login, fromTrigger)
+                : new Claim(user, reference, kind, login, fromTrigger);
+    }
+
+    /** The user, apart from the rest of the message. */
+    Identity identity() {
+        return user == null || user.isEmpty() ? Identity.UNKNOWN : new Identity(user, kind);
+    }
+
+    record Identity(String name, Kind kind) {
+        static final Identity UNKNOWN = new Identity("", Kind.USER);
     }
 }

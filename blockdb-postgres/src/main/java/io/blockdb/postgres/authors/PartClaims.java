@@ -3,6 +3,7 @@ package io.blockdb.postgres.authors;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import io.blockdb.base.TableName;
 import io.blockdb.client.wire.JsonTree;
 import java.io.IOException;
@@ -12,6 +13,7 @@ import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.StringJoiner;
+import java.util.stream.Collectors;
 
 /**
  * The messages of the part that is being built, and in a transaction of several users the rows of each.
@@ -23,8 +25,6 @@ import java.util.StringJoiner;
  */
 public final class PartClaims {
 
-    private static final String UNKNOWN = "";
-
     /** A record may have only half the bytes of a batch. This factor keeps it below that. */
     private static final int WEIGHT_OF_BYTE = 3;
 
@@ -32,9 +32,11 @@ public final class PartClaims {
 
     private final TransactionAuthor author;
     private final Set<String> messages = new LinkedHashSet<>();
-    private final Map<String, Set<Row>> rowsByUser = new LinkedHashMap<>();
+    private final Map<Claim.Identity, Set<Row>> rowsByUser = new LinkedHashMap<>();
     private final Set<Row> awaitingName = new LinkedHashSet<>();
-    private String user = UNKNOWN;
+    private final Set<String> logins = new LinkedHashSet<>();
+    private Claim.Identity user = Claim.Identity.UNKNOWN;
+    private String login = "";
     private String context = "";
     private int weight;
 
@@ -46,12 +48,25 @@ public final class PartClaims {
 
     /** Lets a claim apply to the next changes. */
     public void name(Claim claim) {
-        String named = claim.user();
-        if (named != null) {
-            user = named;
+        if (!claim.login().isEmpty()) {
+            login = claim.login();
+            keepLogin();
+        }
+        if (claim.user() != null && claim.fromTrigger() == author.comesFromTrigger()) {
+            user = claim.identity();
             awaitingName.forEach(row -> rowsOf(user).add(row));
             awaitingName.clear();
         }
+    }
+
+    /** Leaves the logins so far out of this part. */
+    public void forgetLogins() {
+        logins.forEach(each -> weight -= weightOf(each));
+        logins.clear();
+    }
+
+    private void keepLogin() {
+        weight += logins.add(login) ? weightOf(login) : 0;
     }
 
     /** Keeps the JSON of a message. */
@@ -70,9 +85,9 @@ public final class PartClaims {
         }
     }
 
-    private Set<Row> rowsOf(String name) {
-        weight += rowsByUser.containsKey(name) ? 0 : weightOf(name);
-        return rowsByUser.computeIfAbsent(name, unused -> new LinkedHashSet<>());
+    private Set<Row> rowsOf(Claim.Identity who) {
+        weight += rowsByUser.containsKey(who) ? 0 : weightOf(who.name());
+        return rowsByUser.computeIfAbsent(who, unused -> new LinkedHashSet<>());
     }
 
     private static int weightOf(String text) {
@@ -84,9 +99,9 @@ public final class PartClaims {
         return weight;
     }
 
-    /** Ends the part, and returns the JSON of its record's fields. The last message and user still hold in the next one. */
+    /** Ends the part, and returns the JSON of its record's fields. The last message, user and login still hold in the next one. */
     public Map<String, String> endPart() {
-        awaitingName.forEach(row -> rowsOf(UNKNOWN).add(row));
+        awaitingName.forEach(row -> rowsOf(Claim.Identity.UNKNOWN).add(row));
         Map<String, String> fields = new HashMap<>();
         if (!context.isEmpty()) {
             fields.put("context", context);
@@ -104,14 +119,27 @@ public final class PartClaims {
         rowsByUser.clear();
         awaitingName.clear();
         weight = 0;
+        if (!logins.isEmpty()) {
+            fields.put(
+                    "logins",
+                    logins.stream()
+                            .map(each ->
+                                    new String(JsonStringEncoder.getInstance().quoteAsString(each)))
+                            .collect(Collectors.joining("\",\"", "[\"", "\"]")));
+            logins.clear();
+            keepLogin();
+        }
         return fields;
     }
 
-    private static void write(JsonGenerator json, String name, Set<Row> rows) throws IOException {
+    private static void write(JsonGenerator json, Claim.Identity who, Set<Row> rows) throws IOException {
         Map<TableName, Set<String>> tables = new LinkedHashMap<>();
         rows.forEach(row -> tables.computeIfAbsent(row.table(), unused -> new LinkedHashSet<>())
                 .add(row.key()));
-        json.writeStringField("user", name.equals(UNKNOWN) ? null : name);
+        json.writeStringField("user", who.name().isEmpty() ? null : who.name());
+        if (who.kind() == Claim.Kind.LOGIN) {
+            json.writeBooleanField("database_login", true);
+        }
         json.writeObjectFieldStart("rows");
         for (Map.Entry<TableName, Set<String>> table : tables.entrySet()) {
             json.writeFieldName(table.getKey().toString());

@@ -9,6 +9,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The author that all messages of a transaction give together. Its memory does not grow with their number.
  *
+ * <p>The users of the application's own messages win. Those of the trigger count only if the application names nobody.
+ *
  * <p>Threading: one thread at a time.
  */
 public final class TransactionAuthor {
@@ -19,17 +21,41 @@ public final class TransactionAuthor {
     /** Joins references. {@code JointAuthors} knows this text too. */
     private static final String ALSO = " | also ";
 
+    /** The first reference of an end user that is a database login. No application can give it. */
+    private static final String LOGIN = "database login";
+
     /** More than an author has room for. */
     private static final int REFERENCES_MAX = 16;
 
     private final Pattern marks;
     private final List<String> references = new ArrayList<>();
-    private String first = "";
-    private boolean several;
+    private final Users ofApplication = new Users();
+    private final Users ofTrigger = new Users();
     private boolean named;
     private boolean changed;
     private boolean changedBeforeFirstName;
     private boolean changedAfterLastName;
+
+    private static final class Users {
+        Claim.Identity first = Claim.Identity.UNKNOWN;
+        boolean several;
+
+        void add(Claim.Identity user) {
+            if (isEmpty()) {
+                first = user;
+            } else if (!user.equals(Claim.Identity.UNKNOWN)) {
+                several |= !first.equals(user);
+            }
+        }
+
+        boolean isEmpty() {
+            return first.equals(Claim.Identity.UNKNOWN);
+        }
+
+        boolean giveAuthor() {
+            return several || (!isEmpty() && first.kind() != Claim.Kind.UNREADABLE);
+        }
+    }
 
     /** @param marks finds a reference that could pass for a mark of the follower */
     public TransactionAuthor(Pattern marks) {
@@ -38,10 +64,10 @@ public final class TransactionAuthor {
 
     /** Takes the next message. An empty user shows where the application puts its names, but is not another user. */
     public void add(Claim claim) {
-        String user = claim.user();
-        if (user != null) {
-            first = first.isEmpty() ? user : first;
-            several |= !user.isEmpty() && !first.equals(user);
+        if (claim.fromTrigger()) {
+            ofTrigger.add(claim.identity());
+        } else if (claim.user() != null) {
+            ofApplication.add(claim.identity());
             named = true;
             changedAfterLastName = false;
         }
@@ -50,6 +76,7 @@ public final class TransactionAuthor {
                 && references.size() < REFERENCES_MAX
                 && !references.contains(reference)
                 && !marks.matcher(reference).find()
+                && !(reference + " |").startsWith(LOGIN + " |")
                 && ifValid("anybody", reference).hasEndUser()) {
             references.add(reference);
         }
@@ -66,13 +93,21 @@ public final class TransactionAuthor {
         return changed;
     }
 
+    boolean comesFromTrigger() {
+        return !ofApplication.giveAuthor();
+    }
+
+    private Users users() {
+        return comesFromTrigger() ? ofTrigger : ofApplication;
+    }
+
     boolean hasSeveralUsers() {
-        return several;
+        return users().several;
     }
 
     /** Whether the application seems to name each user after that user's changes. */
     boolean mayNameUsersLate() {
-        return changedBeforeFirstName && !changedAfterLastName;
+        return !comesFromTrigger() && changedBeforeFirstName && !changedAfterLastName;
     }
 
     /**
@@ -81,19 +116,24 @@ public final class TransactionAuthor {
      * @param mark empty for none
      */
     public Author withMark(String mark) {
-        if (!several && (first.isEmpty() || first.equals(SEVERAL_USERS))) {
+        Users users = users();
+        if (!users.giveAuthor()) {
             return Author.NONE;
         }
-        String user = several ? SEVERAL_USERS : first;
+        String user = users.several ? SEVERAL_USERS : Author.endUserOf(users.first.name());
+        List<String> all = new ArrayList<>(references);
+        if (!users.several && users.first.kind() == Claim.Kind.LOGIN) {
+            all.add(0, LOGIN);
+        }
         String end = mark.isEmpty() ? "" : " | " + mark;
-        for (int count = references.size(); count > 0; count--) {
-            String rest = count < references.size() ? ALSO + "others" : "";
-            Author author = ifValid(user, String.join(ALSO, references.subList(0, count)) + rest + end);
+        for (int count = all.size(); count > 0; count--) {
+            String rest = count < all.size() ? ALSO + "others" : "";
+            Author author = ifValid(user, String.join(ALSO, all.subList(0, count)) + rest + end);
             if (author.hasEndUser()) {
                 return author;
             }
         }
-        String rest = (references.size() > 1 ? ALSO + "others" : "") + end;
+        String rest = (all.size() > 1 ? ALSO + "others" : "") + end;
         return ifValid(user, rest.isEmpty() ? null : rest.strip());
     }
 

@@ -107,6 +107,10 @@ record RowJudge(StampWatcher watcher, RowStore store, Supplier<Stream<RowKey>> u
      * @param pending the keys that are about to be written
      */
     RowKey freeEventKey(RowKey key, Predicate<RowKey> pending) throws IOException {
+        // A failed write would begin a comparison again, so a table in doubt takes no such risk.
+        if (store.assumesNewEventKeys() && watcher.freshness(key.table()) == null && !pending.test(key)) {
+            return key;
+        }
         long taken = 0;
         long free = 1;
         while (isTaken(key, free, pending)) {

@@ -92,24 +92,29 @@ final class SourceTransaction {
     /** Takes each message of the transaction before any of them is applied. */
     void preview(LogMessage message) {
         if (message instanceof LogMessage.Context context) {
-            authors.add(Claim.of(context.text()));
+            authors.add(Claim.of(context.text(), context.fromTrigger()));
         } else if (message instanceof LogMessage.Change || message instanceof LogMessage.Truncate) {
             authors.addChange();
         }
     }
 
-    void describe(String context) throws IOException {
+    void describe(LogMessage.Context context) throws IOException {
         if (!authors.hasChanges()) {
             return;
+        }
+        if (changes < resumed.changes() && context.fromTrigger() && claims.weight() >= REPEATED_MESSAGES_WEIGHT_MAX) {
+            // The ledger has these logins already. A part that ended here would set the position back.
+            claims.forgetLogins();
         }
         if (!effect.hasWeightLeft(claims.weight())) {
             endPart(changes);
         }
-        claims.name(Claim.of(context));
+        claims.name(Claim.of(context.text(), context.fromTrigger()));
         // Release 0.4.0 kept only the last message of a part. So a resumed transaction repeats those of its earlier
         // parts.
-        if (changes >= resumed.changes() || claims.weight() < REPEATED_MESSAGES_WEIGHT_MAX) {
-            claims.keep(JsonText.normalize(context));
+        if (!context.fromTrigger()
+                && (changes >= resumed.changes() || claims.weight() < REPEATED_MESSAGES_WEIGHT_MAX)) {
+            claims.keep(JsonText.normalize(context.text()));
         }
     }
 

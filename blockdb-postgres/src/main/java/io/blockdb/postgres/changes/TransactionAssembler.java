@@ -190,7 +190,7 @@ public final class TransactionAssembler implements Closeable {
                 }
             }
         } else if (transaction != null && message instanceof LogMessage.Context context) {
-            transaction.describe(context.text());
+            transaction.describe(context);
         } else if (transaction != null && message instanceof LogMessage.Commit commit) {
             position = transaction.commit(commit.endLsn());
             transaction = null;
@@ -242,8 +242,8 @@ public final class TransactionAssembler implements Closeable {
             RowFormat format = target == null ? null : target.format();
             if (target != null && format != null) {
                 boolean events = store.state().table(target.name()).events();
-                boolean insertNeedsRecord =
-                        change.before().isEmpty() && (events || watcher.freshness(target.name()) != null);
+                boolean insertNeedsRecord = change.before().isEmpty()
+                        && ((events && !store.assumesNewEventKeys()) || watcher.freshness(target.name()) != null);
                 List<Cell> row = insertNeedsRecord ? change.after() : events ? List.of() : change.before();
                 if (row.size() == format.width()) {
                     keys.accept(new RowKey(target.name(), format.key(row)));

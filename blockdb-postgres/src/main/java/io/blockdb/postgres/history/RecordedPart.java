@@ -156,7 +156,7 @@ public final class RecordedPart {
             for (String table : rows.asMap().keySet()) {
                 for (String key : rows.items(table, String.class)) {
                     byRow.computeIfAbsent(List.of(table, key), unused -> new ArrayList<>())
-                            .add(user.text("user", ""));
+                            .add(user.text("user", "") + (user.isTrue("database_login") ? " (database login)" : ""));
                 }
             }
         }

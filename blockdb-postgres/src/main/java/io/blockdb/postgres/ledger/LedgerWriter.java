@@ -1,7 +1,5 @@
 package io.blockdb.postgres.ledger;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.blockdb.base.Author;
 import io.blockdb.base.TableName;
 import io.blockdb.client.wire.AccountCalls;
@@ -20,7 +18,6 @@ import io.blockdb.postgres.records.RowKey;
 import io.blockdb.postgres.records.RowStore;
 import io.blockdb.postgres.records.RowWrite;
 import io.blockdb.postgres.records.StoredRow;
-import io.blockdb.postgres.records.TableState;
 import io.blockdb.postgres.rows.RowFormat;
 import io.blockdb.postgres.source.FollowException;
 import io.blockdb.postgres.source.FollowerName;
@@ -32,7 +29,6 @@ import io.blockdb.service.ErrorCode;
 import io.blockdb.service.Moment;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -74,6 +70,7 @@ public final class LedgerWriter implements RowStore {
     private final FollowProgress progress;
     private final RowKey positionKey;
     private final boolean sharded;
+    private final OwnRecords own;
 
     /** What the ledger probably has, without values. A wrong guess fails a condition. */
     private final Map<RowKey, StoredRow> cache = new HashMap<>();
@@ -87,6 +84,7 @@ public final class LedgerWriter implements RowStore {
     private long recentWeight;
     private long queueWeight;
     private long sequence;
+    private boolean assumesNewEventKeys;
 
     /** Null until it is needed. Empty without authentication, when writers cannot be told apart. */
     private @Nullable String principal;
@@ -131,7 +129,7 @@ public final class LedgerWriter implements RowStore {
         }
 
         OvertakenException(RowKey taken) {
-            super("somebody else has written " + taken + ", which was meant for an event");
+            super("the ledger has a record in the place of a new event: " + taken);
         }
     }
 
@@ -144,6 +142,17 @@ public final class LedgerWriter implements RowStore {
         sharded = moment.cut().hasShards();
         sequence = StoredRow.read(moment, positionKey).sequence();
         position = Position.read(moment, name.position());
+        own = new OwnRecords(name, moment);
+    }
+
+    /** Saves the lookup of each event's key. The caller must answer an {@link OvertakenException} with a writer that looks them up. */
+    public void assumeNewEventKeys() {
+        assumesNewEventKeys = true;
+    }
+
+    @Override
+    public boolean assumesNewEventKeys() {
+        return assumesNewEventKeys;
     }
 
     public boolean hasPosition() {
@@ -192,7 +201,7 @@ public final class LedgerWriter implements RowStore {
     private void enqueue(Part part) {
         if (!part.author().hasEndUser() && part.details().containsKey("context")) {
             progress.warnOnce("a message names no valid user, so it is only in '" + name.transactions()
-                    + "': expected JSON whose \"user\" has up to 128 bytes, without / and #");
+                    + "': expected JSON whose \"user\" is a text or a number");
         } else if (part.details().containsKey("users")) {
             progress.warnOnce("a transaction names several users, so none of them is its author. --show XID prints each"
                     + " row's users. A search by author on a server of 0.4.0 or older misses such transactions");
@@ -339,7 +348,8 @@ public final class LedgerWriter implements RowStore {
     private void changeState(Position next, @Nullable Part part) throws IOException {
         List<Write> writes = new ArrayList<>();
         int weight = 0;
-        for (Write state : changedTables(position, next)) {
+        own.beginRequest();
+        for (Write state : own.changedTables(position, next)) {
             if (weight > STATES_WEIGHT_MAX) {
                 commit(position, writes);
                 writes.clear();
@@ -348,10 +358,9 @@ public final class LedgerWriter implements RowStore {
             writes.add(state);
             weight += 512 + Objects.requireNonNull(state.value()).length;
         }
-        addSource(writes, position, next);
+        writes.addAll(own.changedSource(position, next));
         if (part != null) {
-            writes.add(put(
-                    name.transactions(), Part.keyAt(next, sequence + 1), part.toJson(Set.of(), part.notes()), null));
+            writes.add(own.record(Part.keyAt(next, sequence + 1), part, Set.of(), part.notes()));
         }
         commit(next, writes);
         position = next;
@@ -361,13 +370,14 @@ public final class LedgerWriter implements RowStore {
     private void commit(@Nullable Position at, List<Write> writes) throws IOException {
         List<Write> all = new ArrayList<>(writes);
         if (at != null) {
-            all.add(0, put(name.position(), Position.KEY, at.toJson(), sequence));
+            all.add(0, own.position(at, sequence));
         }
         try {
             long first = server.execute(IdempotentWriter.call(all, Author.NONE, true))
                     .commit()
                     .sequence();
             sequence = at == null ? sequence : first;
+            own.committed(all);
         } catch (RefusedException e) {
             throw new OvertakenException(requireConflict(e));
         }
@@ -443,6 +453,7 @@ public final class LedgerWriter implements RowStore {
 
     private void attempt(List<Batch> chain) throws IOException {
         load(chain);
+        own.beginRequest();
         Map<RowKey, StoredRow> pending = new HashMap<>();
         List<BulkCalls.Batch> requests = new ArrayList<>();
         Position before = position;
@@ -472,7 +483,7 @@ public final class LedgerWriter implements RowStore {
             Batch batch, @Nullable Position before, @Nullable Long expected, Map<RowKey, StoredRow> pending)
             throws OvertakenException {
         Position next = batch.last().position();
-        List<Write> writes = new ArrayList<>(List.of(put(name.position(), Position.KEY, next.toJson(), expected)));
+        List<Write> writes = new ArrayList<>(List.of(own.position(next, expected)));
         List<Write> records = new ArrayList<>();
         Function<RowKey, StoredRow> known = key -> pending.getOrDefault(key, Objects.requireNonNull(cache.get(key)));
         for (Part part : batch.parts) {
@@ -489,40 +500,13 @@ public final class LedgerWriter implements RowStore {
                 }
             }
             pending.putAll(written);
-            records.add(put(name.transactions(), part.key(), part.toJson(written.keySet(), notes), null));
+            records.add(own.record(part.key(), part, written.keySet(), notes));
             progress.warnOf(notes);
         }
-        writes.addAll(changedTables(before, next));
-        addSource(writes, before, next);
+        writes.addAll(own.changedTables(before, next));
+        writes.addAll(own.changedSource(before, next));
         writes.addAll(records);
         return new BulkCalls.Batch(writes, batch.last().author());
-    }
-
-    private List<Write> changedTables(@Nullable Position before, Position next) {
-        boolean all = before == null || before.state().legacy();
-        Map<TableName, TableState> old =
-                before == null || all ? Map.of() : before.state().tables();
-        List<Write> writes = new ArrayList<>();
-        if (!next.state().tables().equals(old)) {
-            next.state().tables().forEach((table, state) -> {
-                if (!state.equals(old.get(table))) {
-                    writes.add(put(name.position(), Position.TABLE_PREFIX + table, state.toJson(), null));
-                }
-            });
-        }
-        return writes;
-    }
-
-    private void addSource(List<Write> writes, @Nullable Position before, Position next) {
-        if (before != null && next.state().equals(before.state())) {
-            return;
-        }
-        byte[] json = next.state().toJson();
-        if (before == null
-                || before.state().legacy()
-                || !Arrays.equals(json, before.state().toJson())) {
-            writes.add(put(name.position(), Position.STATE_KEY, json, null));
-        }
     }
 
     /** Returns the first sequence of each batch that was written. */
@@ -544,6 +528,7 @@ public final class LedgerWriter implements RowStore {
     /** Caches the rows of the batch that was written last. */
     private void remember(Batch batch, List<Write> writes) {
         batch.keys.forEach(cache::remove);
+        own.committed(writes);
         int rows = 0;
         for (Write write : writes) {
             RowKey key = new RowKey(write.table(), write.key());
@@ -587,9 +572,5 @@ public final class LedgerWriter implements RowStore {
         boolean placeholder = value != null && (StoredRow.of(0, value).erased() || RowFormat.isIncomplete(value));
         return new RowKey(write.table(), write.key())
                 + (placeholder ? ", which has a placeholder for an erased or unknown value" : "");
-    }
-
-    private static Write put(TableName table, String key, byte[] value, @Nullable Long expected) {
-        return new Write(table, key.getBytes(UTF_8), value, 0, 0, expected);
     }
 }

@@ -52,6 +52,11 @@ public interface RowStore {
     /** Says what a read has found under a key that is about to be written. That may save another read. */
     default void expect(RowKey key, StoredRow stored) {}
 
+    /** Whether an event needs no lookup of its key. If the key has a record after all, the write fails and changes nothing. */
+    default boolean assumesNewEventKeys() {
+        return false;
+    }
+
     /** The key of any record whose value is erased, or null. It reads the whole table. */
     default @Nullable RowKey findErased(TableName table) throws IOException {
         Cursor records = scan(table);

@@ -70,6 +70,9 @@ public final class ChangeStream implements AutoCloseable {
     /** The room that was freed, but not yet given back. Waking the reader for each message would be slow. */
     private int freed;
 
+    /** What the trigger has last sent in this transaction. Only the reader uses it. */
+    private @Nullable LogMessage lastOfTrigger;
+
     private record Queued(LogMessage message, int bytes) {}
 
     /** Begins where the slot was last confirmed. */
@@ -148,7 +151,7 @@ public final class ChangeStream implements AutoCloseable {
                 LogMessage message = bytes == null ? null : LogMessage.decode(bytes);
                 if (message instanceof LogMessage.NonTransactional) {
                     sawNonTransactional = true;
-                } else if (bytes != null && message != null) {
+                } else if (bytes != null && message != null && !isRepeated(message)) {
                     inTransaction = !(message instanceof LogMessage.Commit);
                     if (message instanceof LogMessage.Begin
                             || message instanceof LogMessage.Context
@@ -167,6 +170,17 @@ public final class ChangeStream implements AutoCloseable {
         } catch (IOException | SQLException | InterruptedException | RuntimeException | Error e) {
             failure = e;
         }
+    }
+
+    /** The trigger sends its message for each statement, and mostly the same one. */
+    private boolean isRepeated(LogMessage message) {
+        boolean repeated = message.equals(lastOfTrigger);
+        if (message instanceof LogMessage.Begin) {
+            lastOfTrigger = null;
+        } else if (message instanceof LogMessage.Context context && context.fromTrigger()) {
+            lastOfTrigger = message;
+        }
+        return repeated;
     }
 
     /** The changes of one LSN, and the relations and types among them. COPY gives one LSN to a page of rows, which may be long. */

@@ -2,6 +2,7 @@ package io.blockdb.postgres.rows;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.blockdb.postgres.source.AuthorTrigger;
 import io.blockdb.postgres.sql.SqlSession;
 import java.io.DataInput;
 import java.io.DataOutput;
@@ -52,8 +53,8 @@ public sealed interface LogMessage {
 
     record Truncate(List<Long> relations) implements LogMessage {}
 
-    /** What the application says about its transaction. */
-    record Context(String text) implements LogMessage {}
+    /** What the application or the {@link AuthorTrigger} says about a transaction. */
+    record Context(String text, boolean fromTrigger) implements LogMessage {}
 
     /** A message for BlockDB that the application has sent as not transactional. The log does not say which transaction it means. */
     record NonTransactional() implements LogMessage {}
@@ -81,6 +82,7 @@ public sealed interface LogMessage {
         } else if (this instanceof Context context) {
             out.writeByte('M');
             writeText(out, context.text());
+            out.writeBoolean(context.fromTrigger());
         } else if (this instanceof Relation relation) {
             out.writeByte('R');
             out.writeInt(relation.columns().size());
@@ -111,7 +113,7 @@ public sealed interface LogMessage {
         char type = (char) in.readByte();
         return switch (type) {
             case 'U' -> new Change(in.readLong(), readRow(in), readRow(in));
-            case 'M' -> new Context(readText(in));
+            case 'M' -> new Context(readText(in), in.readBoolean());
             case 'R' -> readRelation(in);
             case 'Y' -> new Type(in.readLong(), readText(in));
             case 'T' -> readTruncate(in);
@@ -253,13 +255,15 @@ public sealed interface LogMessage {
     private static @Nullable LogMessage context(ByteBuffer in) {
         boolean transactional = (in.get() & 1) != 0;
         in.getLong(); // its LSN
-        if (!string(in).equals("blockdb")) {
+        String prefix = string(in);
+        boolean fromTrigger = transactional && prefix.equals(AuthorTrigger.PREFIX);
+        if (!fromTrigger && !prefix.equals("blockdb")) {
             return null;
         } else if (!transactional) {
             return new NonTransactional();
         }
         int length = Math.min(in.getInt(), CONTEXT_BYTES_MAX);
-        return new Context(new String(in.array(), in.arrayOffset() + in.position(), length, UTF_8));
+        return new Context(new String(in.array(), in.arrayOffset() + in.position(), length, UTF_8), fromTrigger);
     }
 
     private static long id(ByteBuffer in) {

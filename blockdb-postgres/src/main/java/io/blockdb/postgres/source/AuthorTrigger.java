@@ -1,0 +1,263 @@
+package io.blockdb.postgres.source;
+
+import io.blockdb.postgres.sql.SqlSession;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The statement trigger that sends the login and the setting {@code blockdb.user} to the log. The trigger and the schema of its
+ * function have the name of the follower's slot.
+ *
+ * <p>A statement fires only the triggers of the table that it names. So each partition and each parent of a followed table gets one.
+ */
+public record AuthorTrigger(Source source) {
+
+    /** Followers of 0.4.0 read only the prefix {@code blockdb}. */
+    public static final String PREFIX = "blockdb.author";
+
+    /**
+     * It runs with its owner's rights, so every name has its schema, and there is no operator. It asks for its right, because an
+     * EXCEPTION block would take a subtransaction for each statement. 3577 is the fixed id of pg_logical_emit_message, whose signature
+     * differs between versions.
+     */
+    private static final String BODY = "DECLARE sent pg_catalog.pg_lsn; BEGIN"
+            + " IF pg_catalog.has_function_privilege(3577::pg_catalog.oid, 'EXECUTE') THEN"
+            + " sent := pg_catalog.pg_logical_emit_message(true, '" + PREFIX + "', pg_catalog.json_build_object("
+            + "'login', SESSION_USER, 'user', pg_catalog.current_setting('blockdb.user', true))::pg_catalog.text);"
+            + " END IF; RETURN NULL; END";
+
+    /** The application's statements queue behind one that waits for a table. */
+    private static final int LOCK_MILLIS = 100;
+
+    /** After so many failures, the other tables wait for the next call, so that the follower goes on recording. */
+    private static final int FAILURES_MAX = 10;
+
+    private static final String FUNCTION = """
+            SELECT coalesce(p.oid, 0), coalesce(proowner, nspowner), prosrc = ? AND prosecdef AND proconfig IS NULL,
+                CASE WHEN NOT has_function_privilege(proowner, 3577::oid, 'EXECUTE')
+                    THEN format('GRANT EXECUTE ON FUNCTION %s TO %s;', 3577::regprocedure, proowner::regrole) END
+            FROM pg_namespace n LEFT JOIN pg_proc p ON pronamespace = n.oid AND proname = 'name_author' AND pronargs = 0
+            WHERE nspname = ?""";
+
+    private static final String FAMILY = """
+            WITH RECURSIVE followed(id) AS (SELECT unnest(?::oid[])),
+                below(id) AS (TABLE followed UNION SELECT inhrelid FROM pg_inherits JOIN below ON inhparent = id),
+                above(id) AS (TABLE followed UNION SELECT inhparent FROM pg_inherits JOIN above ON inhrelid = id),
+                family AS (TABLE below UNION TABLE above)
+            """;
+
+    /** The type 62 is a statement trigger before all four kinds of change. */
+    private static final String TRIGGERS = FAMILY + """
+            SELECT c.oid::regclass, tgenabled, pg_has_role(relowner, 'USAGE'),
+                EXISTS (SELECT FROM pg_roles r WHERE r.oid = ?::oid AND NOT pg_has_role(r.oid, relowner, 'MEMBER'))
+            FROM family JOIN pg_class c ON c.oid = id LEFT JOIN pg_trigger ON tgrelid = id AND tgname = ?
+                AND tgfoid = ?::oid AND tgtype = 62 AND tgqual IS NULL AND tgattr::text = ''
+            WHERE relkind IN ('r', 'p') AND tgenabled IS DISTINCT FROM 'A' ORDER BY relnamespace, relname""";
+
+    /** Who may correct a fault. */
+    private enum Cure {
+        FOLLOWER,
+        FOLLOWER_IF_ASKED,
+        ADMIN
+    }
+
+    private record Fault(String problem, Cure cure, List<String> statements) {
+
+        FollowException refusal(String failure) {
+            return FollowException.refusal(
+                    problem + (failure.isEmpty() ? "" : " (" + failure + ")"),
+                    "Let an admin run",
+                    statements.toArray(String[]::new));
+        }
+    }
+
+    /** @param function what must be corrected before the tables; null if nothing */
+    private record Faults(@Nullable Fault function, List<Fault> others) {}
+
+    private String name() {
+        return source.name().inSource();
+    }
+
+    private String function() {
+        return name() + ".name_author()";
+    }
+
+    /** Why changes of the tables with these ids may lack their author. The statements must run in this order. */
+    public List<FollowException> problems(Collection<Long> oids) throws SQLException {
+        return problems(find(oids), Map.of());
+    }
+
+    private static List<FollowException> problems(Faults faults, Map<Fault, String> failures) {
+        return Stream.concat(Stream.ofNullable(faults.function()), faults.others().stream())
+                .map(fault -> fault.refusal(failures.getOrDefault(fault, "")))
+                .toList();
+    }
+
+    /**
+     * Installs what is missing, one table in each transaction. Returns the {@link #problems} that remain.
+     *
+     * @param enable whether to enable the triggers that somebody has disabled
+     * @param corrected takes each problem that is gone
+     */
+    public List<FollowException> install(Collection<Long> oids, boolean enable, Consumer<String> corrected)
+            throws SQLException {
+        Faults faults = find(oids);
+        List<Fault> due = Stream.concat(Stream.ofNullable(faults.function()), faults.others().stream())
+                .filter(fault -> fault.cure() == Cure.FOLLOWER || (enable && fault.cure() == Cure.FOLLOWER_IF_ASKED))
+                .collect(Collectors.toCollection(ArrayList::new));
+        if (due.isEmpty() || (faults.function() != null && !due.contains(faults.function()))) {
+            return problems(faults, Map.of());
+        }
+        // Tables that stay locked must not always come first.
+        Collections.shuffle(due.subList(1, due.size()));
+        Map<Fault, String> failures = new HashMap<>();
+        for (Fault fault : due) {
+            String failure = attempt(fault.statements());
+            if (failure == null) {
+                corrected.accept(fault.problem());
+            } else {
+                failures.put(fault, failure);
+                if (fault.equals(faults.function()) || failures.size() == FAILURES_MAX) {
+                    break;
+                }
+            }
+        }
+        return problems(find(oids), failures);
+    }
+
+    private Faults find(Collection<Long> oids) throws SQLException {
+        List<String> found =
+                source.sql().run(FUNCTION, BODY, name()).stream().findAny().orElse(List.of("0", "0", "", ""));
+        String id = found.get(0);
+        String owner = found.get(1);
+        boolean sound = found.get(2).equals("t");
+        String grant = found.get(3);
+        List<Fault> others = new ArrayList<>();
+        boolean ownsAll = true;
+        boolean foreign = false;
+        for (List<String> row : source.sql().run(TRIGGERS, array(oids), owner, name(), id)) {
+            boolean owned = row.get(2).equals("t");
+            others.add(ofTable(row.get(0), row.get(1), owned));
+            ownsAll &= owned;
+            foreign |= row.get(1).isEmpty() && row.get(3).equals("t");
+        }
+        if (!grant.isEmpty()) {
+            others.add(new Fault(
+                    "the owner of " + function() + " may send no message, so no change gets its author",
+                    Cure.ADMIN,
+                    List.of(grant)));
+        }
+        // Whoever owns the function can rewrite it, and so run any code as the users of its tables.
+        if (foreign) {
+            List<String> statements = new ArrayList<>(List.of("ALTER SCHEMA " + name() + " OWNER TO CURRENT_USER;"));
+            if (!id.equals("0")) {
+                statements.add("ALTER FUNCTION " + function() + " OWNER TO CURRENT_USER;");
+            }
+            statements.addAll(definition(true));
+            return new Faults(
+                    new Fault(
+                            "the owner of " + function() + " does not own all followed tables", Cure.ADMIN, statements),
+                    others);
+        }
+        return new Faults(
+                sound
+                        ? null
+                        : new Fault(
+                                "the function " + function() + (id.equals("0") ? " is missing" : " was altered"),
+                                ownsAll ? Cure.FOLLOWER : Cure.ADMIN,
+                                definition(!owner.equals("0"))),
+                others);
+    }
+
+    private List<String> definition(boolean hasSchema) {
+        return Stream.of(
+                        "CREATE SCHEMA " + name() + ";",
+                        "GRANT USAGE ON SCHEMA " + name() + " TO PUBLIC;",
+                        "CREATE OR REPLACE FUNCTION " + function()
+                                + " RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER AS $$" + BODY + "$$;")
+                .skip(hasSchema ? 1 : 0)
+                .toList();
+    }
+
+    /** @param enabled the catalog's letter; empty if the trigger is missing or has another definition */
+    private Fault ofTable(String table, String enabled, boolean owned) {
+        String subject = "the author trigger of " + table;
+        String create = "CREATE OR REPLACE TRIGGER " + name() + " BEFORE INSERT OR UPDATE OR DELETE OR TRUNCATE ON "
+                + table + " EXECUTE FUNCTION " + function() + ";";
+        String always = "ALTER TABLE ONLY " + table + " ENABLE ALWAYS TRIGGER " + name() + ";";
+        Cure cure = owned ? Cure.FOLLOWER : Cure.ADMIN;
+        return switch (enabled) {
+            case "" -> new Fault(subject + " is missing", cure, List.of(create, always));
+            case "O" ->
+                new Fault(subject + " is disabled for session_replication_role = replica", cure, List.of(always));
+            default ->
+                new Fault(subject + " is disabled", owned ? Cure.FOLLOWER_IF_ASKED : Cure.ADMIN, List.of(always));
+        };
+    }
+
+    /**
+     * Drops the triggers that the tables with these ids do not need. Without any id, it also drops the function and its schema.
+     *
+     * @throws FollowException with the statements that have not run
+     */
+    public void removeExcept(Collection<Long> oids) throws SQLException {
+        List<List<String>> found = source.sql().run(FUNCTION, BODY, name());
+        if (found.isEmpty() || found.get(0).get(0).equals("0")) {
+            return;
+        }
+        List<String> statements = new ArrayList<>();
+        source.sql().run(FAMILY + """
+                SELECT format('DROP TRIGGER %I ON %s;', tgname, tgrelid::regclass) FROM pg_trigger
+                WHERE tgfoid = ?::oid AND tgrelid NOT IN (TABLE family) ORDER BY 1""", array(oids), found.get(0).get(0)).forEach(row -> statements.add(row.get(0)));
+        if (oids.isEmpty()) {
+            // A schema that holds anything else stays.
+            boolean shared = !source.sql().value("""
+                    SELECT 1 FROM pg_depend WHERE refclassid = 'pg_namespace'::regclass AND refobjid = ?::text::regnamespace
+                        AND deptype = 'n' OFFSET 1""", name()).isEmpty();
+            statements.add("DROP FUNCTION " + function() + ";" + (shared ? "" : " DROP SCHEMA " + name() + ";"));
+        }
+        for (int done = 0, failures = 0; done < statements.size(); ) {
+            String failure = attempt(List.of(statements.get(done)));
+            if (failure == null) {
+                done++;
+            } else if (++failures == FAILURES_MAX) {
+                throw FollowException.refusal(
+                        "the author trigger is no longer needed, but cannot be removed (" + failure + ")",
+                        "Let an admin run",
+                        statements.stream().skip(done).toArray(String[]::new));
+            }
+        }
+    }
+
+    /** Runs statements in one transaction. Returns why PostgreSQL has refused them, or null. */
+    private @Nullable String attempt(List<String> statements) throws SQLException {
+        try {
+            source.sql()
+                    .execute("DO "
+                            + SqlSession.literal("BEGIN SET LOCAL lock_timeout = " + LOCK_MILLIS + "; "
+                                    + String.join(" ", statements) + " END"));
+            return null;
+        } catch (SQLException e) {
+            if (SqlSession.LOCK_NOT_AVAILABLE.equals(e.getSQLState())) {
+                return "an open transaction uses the table";
+            }
+            if (SqlSession.isTransient(e)) {
+                throw e;
+            }
+            return SqlSession.message(e);
+        }
+    }
+
+    private static String array(Collection<Long> oids) {
+        return oids.stream().map(String::valueOf).collect(Collectors.joining(",", "{", "}"));
+    }
+}

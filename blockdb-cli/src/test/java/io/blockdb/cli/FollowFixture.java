@@ -70,6 +70,7 @@ abstract class FollowFixture {
         stopServer();
         awaitIdleSlots();
         query("SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots");
+        query("DROP SCHEMA IF EXISTS " + SLOT + " CASCADE");
         query("DROP PUBLICATION IF EXISTS " + SLOT + "; DROP SCHEMA public CASCADE; CREATE SCHEMA public");
         sql.close();
     }

@@ -2,8 +2,12 @@ package io.blockdb.cli;
 
 import static io.blockdb.testing.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.blockdb.postgres.source.AuthorTrigger;
+import io.blockdb.postgres.source.Source;
+import io.blockdb.postgres.sql.PostgresUrl;
 import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -154,5 +158,31 @@ class FollowHistoryIT extends FollowFixture {
             assertEquals(1, history(client, "public.t", key).size());
         }
         says(0, "\"author\":\"/ann\"", cli.run("history", "10200", "-t", "public.t"));
+    }
+
+    /** The previous release ignores the trigger's messages, and both releases count the changes between them alike. */
+    @Test
+    @Tag("previous-release")
+    void aTakeoverInsideATransactionReadsItsTrigger() throws Exception {
+        previous(0, "--once -t t");
+        try (Source source = new Source(new PostgresUrl(postgres.url(), "follow", "SOURCE", name -> null), null)) {
+            assertEquals(
+                    List.of(),
+                    new AuthorTrigger(source)
+                            .install(List.of(Long.valueOf(query("SELECT 't'::regclass::oid"))), true, table -> {}));
+        }
+        says(0, "", cli.run("table", "alter", "public.t", "--require", "id < 10100"));
+        query("INSERT INTO t VALUES (4); INSERT INTO t SELECT generate_series(5, 10200)");
+        has("refuses", previous(2, "--once"));
+        assertEquals(1, recorded("commit").size());
+        assertFalse(recorded("commit").get(0).contains("login"));
+        says(0, "", cli.run("table", "alter", "public.t", "--require", ""));
+        says(0, "Recorded", follow("--once --authors"));
+        assertEquals("", differences(sql, client, "public.t"));
+        assertEquals(List.of(), recorded("gap"));
+        for (int key = 9_985; key < 10_000; key++) {
+            assertEquals(1, history(client, "public.t", Integer.toString(key)).size());
+        }
+        says(0, "/ann#database login", cli.run("history", "10200", "-t", "public.t"));
     }
 }

@@ -74,6 +74,68 @@ class FollowHistoryTest extends FollowFixture {
         says(0, "✓", follow("--check"));
     }
 
+    @Test
+    @Tag("full")
+    void eachChangeHasItsTrueUserOrLiesInAGap() throws Exception {
+        Random random = Seed.random();
+        HistoryOracle oracle = new HistoryOracle(postgres, random);
+
+        try (PgBouncerProcess pool = new PgBouncerProcess(postgres, temp, "pool_mode = transaction")) {
+            oracle.moveTo(postgres, pool);
+            says(0, "Recorded", follow("--once --authors " + HistoryOracle.OPTIONS));
+            start("--failover");
+            oracle.migrateBesideWriters(() -> {
+                oracle.editByHand();
+                return null;
+            });
+            catchUp();
+            assertEquals(List.of(), recorded("gap"));
+            oracle.writeIntoGap(20);
+        }
+        // From PostgreSQL 17 on, the standby would get the slot.
+        awaitIdleSlots();
+        query("SELECT pg_drop_replication_slot('" + SLOT + "')");
+        replaceServer(new PostgresProcess(postgres));
+        postgres.promote();
+        goOnAfterGap(oracle, "--failover", 1, random);
+
+        String dump = temp.resolve("dump.sql").toString();
+        postgres.client("pg_dump", "-f", dump);
+        replaceServer(new PostgresProcess());
+        postgres.client("psql", "-X", "-v", "ON_ERROR_STOP=1", "-f", dump);
+        goOnAfterGap(oracle, "--repair", 2, random);
+        oracle.verify(client);
+        says(0, "✓", follow("--check"));
+    }
+
+    private void replaceServer(PostgresProcess next) throws Exception {
+        postgres.close();
+        postgres = next;
+        reconnect();
+    }
+
+    /** The application writes before the follower is back, and while it compares the tables. */
+    private void goOnAfterGap(HistoryOracle oracle, String option, int gaps, Random random) throws Exception {
+        try (PgBouncerProcess pool = new PgBouncerProcess(postgres, temp, "pool_mode = transaction")) {
+            oracle.moveTo(postgres, pool);
+            oracle.writeIntoGap(20);
+            start(option);
+            follower.await(
+                    "the new slot",
+                    () -> !query(
+                                    "SELECT 1 FROM pg_replication_slots WHERE active AND confirmed_flush_lsn IS NOT NULL AND slot_name = '"
+                                            + SLOT + "'")
+                            .isEmpty());
+            for (int i = 0; i < 5; i++) {
+                oracle.write(20, random);
+                oracle.editByHand();
+            }
+            follower.awaitMessage("up to date");
+            catchUp();
+            assertEquals(gaps, recorded("gap").size());
+        }
+    }
+
     private boolean isSettled() {
         return follower.said().contains("up to date")
                 && !records(client, "postgres_position").get("position").contains("doubts");

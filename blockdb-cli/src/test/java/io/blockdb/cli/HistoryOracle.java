@@ -8,6 +8,7 @@ import io.blockdb.client.BlockDbClient;
 import io.blockdb.client.Key;
 import io.blockdb.client.Revision;
 import java.sql.Connection;
+import java.sql.DriverManager;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -24,13 +25,14 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An application that writes and migrates at random, and knows its true history. Row triggers note each change in a table that is
  * not followed. Migrations fire no triggers, so each of them notes all rows afterwards. PostgreSQL then compares that with the
  * ledger's whole history, without any code of the follower.
  *
- * <p>Each transaction has a user of its own.
+ * <p>Each transaction has a user of its own. The login {@code ann} counts as nobody, because it also migrates.
  */
 final class HistoryOracle {
 
@@ -104,7 +106,7 @@ final class HistoryOracle {
                 (array_agg(o ORDER BY n))[1] AS old, (array_agg(w ORDER BY n DESC))[1] AS new
             FROM oracle, LATERAL (SELECT DISTINCT unnest(ARRAY[old ->> 'id', new ->> 'id']) AS key) keys,
                 LATERAL (SELECT CASE WHEN old ->> 'id' = key THEN old END, CASE WHEN new ->> 'id' = key THEN new END) at(o, w)
-            WHERE usr IS NOT NULL AND key IS NOT NULL GROUP BY tbl, key, usr;
+            WHERE usr NOT LIKE 'lost%' AND key IS NOT NULL GROUP BY tbl, key, usr;
             CREATE TEMP TABLE steps AS SELECT *, lag(value) OVER (PARTITION BY tbl, key ORDER BY sequence) AS before,
                 ARRAY(SELECT j.key FROM jsonb_each(value) j WHERE j.value = '{"$unknown": "not in the log"}') AS unknown
             FROM entries;
@@ -112,28 +114,30 @@ final class HistoryOracle {
             CREATE INDEX ON seen (tbl, key); ANALYZE net, steps, seen""";
 
     /** For each rule, a query for what breaks it. */
-    private static final Map<String, String> RULES = new TreeMap<>(Map.of(
-            "1. Each transaction's net change appears once, in order, with its user",
-            """
+    private static final Map<String, String> RULES = new TreeMap<>(
+            Map.of(
+                    "1. Each transaction's net change appears once, in order, with its user",
+                    """
             SELECT * FROM (SELECT tbl, key, array_agg(usr ORDER BY n) AS users FROM net GROUP BY 1, 2) made
             FULL JOIN (SELECT tbl, key, array_agg(usr ORDER BY sequence) AS users FROM steps WHERE usr <> '' GROUP BY 1, 2) recorded
             USING (tbl, key) WHERE made.users IS DISTINCT FROM recorded.users""",
-            "2. An unmarked entry and the one before it are the user's new and old row",
-            """
+                    "2. An unmarked entry and the one before it are the user's new and old row",
+                    """
             SELECT tbl, key, usr, sequence, old, before, new, value FROM net JOIN steps USING (tbl, key, usr)
             WHERE NOT marked AND (old IS DISTINCT FROM before OR new IS DISTINCT FROM value)""",
-            "3. A marked entry is the user's new row, apart from unknown values",
-            """
+                    "3. A marked entry is the user's new row, apart from unknown values",
+                    """
             SELECT tbl, key, usr, new, value FROM net JOIN steps USING (tbl, key, usr)
             WHERE new - unknown IS DISTINCT FROM value - unknown""",
-            "4. Each entry is a row that existed, apart from unknown values",
-            """
+                    "4. Each entry is a row that existed, apart from unknown values",
+                    """
             SELECT tbl, key, sequence, value FROM steps s WHERE value IS NOT NULL AND NOT EXISTS (
                 SELECT FROM seen WHERE (tbl, key) = (s.tbl, s.key) AND row - unknown = value - unknown)""",
-            "5. Nothing is marked after harmless migrations alone, or with whole old rows",
-            "SELECT usr FROM steps WHERE marked GROUP BY usr HAVING usr LIKE 'calm%' OR every(tbl = 'f')"));
+                    "5. Nothing is marked after harmless migrations alone, or with whole old rows",
+                    "SELECT usr FROM steps WHERE marked AND usr <> '' GROUP BY usr HAVING usr LIKE 'calm%' OR every(tbl = 'f')"));
 
-    private final PostgresProcess postgres;
+    private PostgresProcess postgres;
+    private @Nullable PgBouncerProcess pool;
     private final Random random;
     private final Map<String, String> names = new ConcurrentHashMap<>();
     private final AtomicInteger transactions = new AtomicInteger();
@@ -178,12 +182,51 @@ final class HistoryOracle {
                 .formatted(user);
     }
 
+    /** From now on, the application writes to this server through a pool, and relies on the author trigger. */
+    void moveTo(PostgresProcess server, PgBouncerProcess itsPool) {
+        postgres = server;
+        pool = itsPool;
+    }
+
+    /** Behind a pool, a transaction may also use the setting, or name nobody. It must then not get the user before it. */
+    private String naming(String user, Random chance) {
+        return switch (pool == null ? 0 : chance.nextInt(5)) {
+            case 0 -> by(user);
+            case 1 -> "SET LOCAL \"blockdb.user\" = 'overruled'; " + by(user);
+            case 2 -> "";
+            default -> "SET LOCAL app.usr = '%1$s'; SET LOCAL \"blockdb.user\" = '%1$s'; ".formatted(user);
+        };
+    }
+
+    /** Runs transactions that no slot will deliver. Nobody else may get their changes. */
+    void writeIntoGap(int count) throws SQLException {
+        users = "lost";
+        write(count, random);
+        users = "user";
+    }
+
+    /** A person with a new login edits a table or a partition, and names nobody. */
+    void editByHand() throws SQLException {
+        String login = "hand" + transactions.incrementAndGet();
+        try (Connection admin = postgres.connect()) {
+            PostgresProcess.query(admin, "CREATE USER " + login + " SUPERUSER PASSWORD 'secret'");
+            try (Connection sql =
+                    DriverManager.getConnection(admin.getMetaData().getURL(), login, "secret")) {
+                String edit =
+                        "SET deadlock_timeout = 20; SET app.usr = '%1$s'; UPDATE %2$s SET name = '%1$s' WHERE id < 5"
+                                .formatted(login, choose(List.of("@", "p1"), random));
+                await("an edit without a deadlock", () -> attempt(sql, edit, FAILURES_OF_WRITERS));
+            }
+        }
+    }
+
     /** Runs transactions of users. Each has at most one insert, move or delete, so that no row is short-lived. */
     void write(int count, Random chance) throws SQLException {
-        try (Connection sql = postgres.connect()) {
+        try (Connection sql = pool == null ? postgres.connect() : pool.connect()) {
             PostgresProcess.query(sql, "SET deadlock_timeout = 20");
             for (int i = 0; i < count; i++) {
-                StringBuilder text = new StringBuilder("BEGIN; " + by(users + transactions.incrementAndGet()));
+                StringBuilder text =
+                        new StringBuilder("BEGIN; " + naming(users + transactions.incrementAndGet(), chance));
                 for (int left = chance.nextInt(3); left >= 0; left--) {
                     text.append(choose(left == 1 ? OTHER_WRITES : UPDATES, chance))
                             .append("; ");
@@ -312,7 +355,11 @@ final class HistoryOracle {
                         insert.setString(1, table);
                         insert.setString(2, key);
                         insert.setLong(3, entry.sequence());
-                        insert.setString(4, author.endUser());
+                        assertEquals(
+                                author.endUser().matches("ann|hand.*"),
+                                author.reference().startsWith("database login"),
+                                entry.author());
+                        insert.setString(4, author.endUser().equals("ann") ? "" : author.endUser());
                         insert.setBoolean(5, author.reference().contains("may include"));
                         insert.setString(6, entry.deletion() ? null : entry.text());
                         insert.addBatch();

@@ -52,10 +52,13 @@ final class PgBouncerProcess implements AutoCloseable {
         return port;
     }
 
+    Connection connect() throws SQLException {
+        return DriverManager.getConnection("jdbc:postgresql://127.0.0.1:" + port + "/postgres", "ann", "");
+    }
+
     /** The settings, locks, statements, cursors and temporary tables that an application finds. */
     String state() throws SQLException {
-        try (Connection application =
-                DriverManager.getConnection("jdbc:postgresql://127.0.0.1:" + port + "/postgres", "ann", "")) {
+        try (Connection application = connect()) {
             return PostgresProcess.query(application, """
                     SELECT name || ' = ' || setting FROM pg_settings WHERE source = 'session' AND setting <> reset_val
                     UNION ALL SELECT mode FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_pid()

@@ -16,6 +16,7 @@ import io.blockdb.postgres.LedgerServer;
 import io.blockdb.postgres.check.CheckReport;
 import io.blockdb.postgres.check.FollowCheck;
 import io.blockdb.postgres.check.FollowStatus;
+import io.blockdb.postgres.columns.FollowOption;
 import io.blockdb.postgres.columns.Selection;
 import io.blockdb.postgres.follow.FollowRemoval;
 import io.blockdb.postgres.follow.Follower;
@@ -168,6 +169,12 @@ public final class FollowCommand extends SentenceCommand {
             throw new UsageException(
                     "--check, --status, --show and --remove cannot be combined with each other, --once, --repair or --failover");
         }
+        if (remove
+                && selection.options().contains(FollowOption.AUTHORS)
+                && !(selection.named().isEmpty() && selection.schemas().isEmpty())) {
+            throw new UsageException(
+                    "--remove --authors removes the trigger from all tables, and takes no table or schema. To stop following those, leave out --authors");
+        }
         if (remove && !selection.chosen().isEmpty()) {
             // Without --table this would end the whole follower, which is hardly what the user means.
             throw new UsageException("--remove ends tables and schemas, and takes no choice of columns."
@@ -271,8 +278,10 @@ public final class FollowCommand extends SentenceCommand {
         try (TerminalReporter reporter = new TerminalReporter(session(), "Removing");
                 FollowProgress progress = new FollowProgress(reporter, null);
                 Source source = new Source(url, chosen)) {
-            return new FollowRemoval(source, server(), selection.secret(), progress)
-                    .run(selection.named().keySet(), selection.schemas());
+            FollowRemoval removal = new FollowRemoval(source, server(), selection.secret(), progress);
+            return selection.options().contains(FollowOption.AUTHORS)
+                    ? removal.removeTrigger()
+                    : removal.run(selection.named().keySet(), selection.schemas());
         }
     }
 }

@@ -75,6 +75,12 @@ final class SelectionOptions {
     @Option(names = "--proved", description = "Make all followed tables proved tables, also future ones.")
     private boolean proved;
 
+    @Option(
+            names = "--authors",
+            description =
+                    "Install a trigger that names each change's user: the setting blockdb.user, or else the login. With --remove, remove only the trigger.")
+    private boolean authors;
+
     Selection parse() throws IOException {
         Map<TableName, Boolean> named = new TreeMap<>();
         tables.forEach(table -> named.put(SourceCatalog.parseName(table), false));
@@ -84,6 +90,9 @@ final class SelectionOptions {
             }
         }
         Set<FollowOption> options = EnumSet.noneOf(FollowOption.class);
+        if (authors) {
+            options.add(FollowOption.AUTHORS);
+        }
         if (proved) {
             options.add(FollowOption.PROVED);
         }

@@ -9,6 +9,7 @@ import io.blockdb.postgres.records.FollowState;
 import io.blockdb.postgres.records.Position;
 import io.blockdb.postgres.records.RowKey;
 import io.blockdb.postgres.setup.SchemaTables;
+import io.blockdb.postgres.source.FollowException;
 import io.blockdb.postgres.source.JsonText;
 import io.blockdb.postgres.source.Source;
 import io.blockdb.postgres.source.SourceTable;
@@ -38,6 +39,7 @@ public final class CheckReport implements Report {
     private final long lastCommit;
     private final boolean running;
     private final SchemaTables.Unfollowed unfollowed;
+    private final List<FollowException> triggerProblems;
     private boolean caughtUp;
 
     /** @param overlay has the changes that were only in PostgreSQL's log */
@@ -47,7 +49,9 @@ public final class CheckReport implements Report {
             long lsn,
             LedgerOverlay overlay,
             boolean running,
-            SchemaTables.Unfollowed unfollowed) {
+            SchemaTables.Unfollowed unfollowed,
+            List<FollowException> triggerProblems) {
+        this.triggerProblems = triggerProblems;
         this.unfollowed = unfollowed;
         state = overlay.state();
         this.tables = tables;
@@ -107,6 +111,7 @@ public final class CheckReport implements Report {
         if (!unfollowed.others().isEmpty()) {
             remarks.add("Not followed: " + unfollowed.someOthers());
         }
+        triggerProblems.forEach(problem -> remarks.add("Authors may be missing: " + problem.withStatements()));
         if (hasChangedEvent()) {
             remarks.add("No repair changes an event. It records the row as a further event under that key,"
                     + " even if only a migration or an update has changed it");

@@ -21,6 +21,7 @@ import io.blockdb.postgres.rows.ChangeStream;
 import io.blockdb.postgres.rows.ChunkReader;
 import io.blockdb.postgres.setup.SchemaTables;
 import io.blockdb.postgres.setup.SourceSnapshot;
+import io.blockdb.postgres.source.AuthorTrigger;
 import io.blockdb.postgres.source.FollowException;
 import io.blockdb.postgres.source.Interval;
 import io.blockdb.postgres.source.Publication;
@@ -178,7 +179,8 @@ public record FollowCheck(Source source, LedgerServer server, HashSecret secret,
                         snapshot.lsn(),
                         overlay,
                         source.isFollowerRunning(),
-                        new SchemaTables(source).survey(overlay.state()));
+                        new SchemaTables(source).survey(overlay.state()),
+                        new AuthorTrigger(source).problems(overlay.state().oidsWithTrigger()));
                 for (Map.Entry<TableName, SourceTable> table : tables.entrySet()) {
                     if (!compare(table.getKey(), table.getValue(), snapshot, overlay, report)) {
                         return null;

@@ -9,6 +9,7 @@ import io.blockdb.postgres.LedgerServer;
 import io.blockdb.postgres.Report;
 import io.blockdb.postgres.changes.StampWatcher;
 import io.blockdb.postgres.columns.ColumnChoice;
+import io.blockdb.postgres.columns.FollowOption;
 import io.blockdb.postgres.columns.SourceColumn;
 import io.blockdb.postgres.ledger.LedgerTables;
 import io.blockdb.postgres.records.Doubt;
@@ -18,6 +19,7 @@ import io.blockdb.postgres.records.Takeover;
 import io.blockdb.postgres.rows.ChangeStream;
 import io.blockdb.postgres.rows.LogMessage;
 import io.blockdb.postgres.setup.SchemaTables;
+import io.blockdb.postgres.source.AuthorTrigger;
 import io.blockdb.postgres.source.FollowException;
 import io.blockdb.postgres.source.FollowerName;
 import io.blockdb.postgres.source.Interval;
@@ -59,7 +61,7 @@ public final class FollowStatus implements Report {
     /** The age of the oldest change that the ledger lacks; 0 if it lacks none, and null if that is unknown. */
     private final @Nullable Long lagSeconds;
 
-    /** What stops the follower, or one of its comparisons, until a person acts. */
+    /** What stops the follower, one of its comparisons or a trigger until a person acts. */
     private final List<String> problems = new ArrayList<>();
 
     private final SchemaTables.Unfollowed unfollowed;
@@ -86,6 +88,9 @@ public final class FollowStatus implements Report {
                 problems.add("the comparison of " + table + " is halted: " + doubt.halt());
             }
         }
+        new AuthorTrigger(source)
+                .problems(state.oidsWithTrigger())
+                .forEach(each -> problems.add(each.withStatements()));
         unfollowed = new SchemaTables(source).survey(state);
     }
 
@@ -215,6 +220,9 @@ public final class FollowStatus implements Report {
         }
         lines.add("Followed: " + CountFormat.format(state.followed().size(), "table")
                 + (state.schemas().isEmpty() ? "" : ", and new ones in " + String.join(", ", state.schemas())));
+        if (state.has(FollowOption.AUTHORS)) {
+            lines.add("Authors: named by a trigger");
+        }
         choices().forEach(choice -> lines.add("Left out: " + choice));
         doubts().forEach(doubt -> lines.add("In doubt: " + doubt));
         unfollowed.waiting().forEach(table -> lines.add("Waiting: " + table));

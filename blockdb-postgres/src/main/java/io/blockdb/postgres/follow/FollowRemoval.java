@@ -4,6 +4,7 @@ import io.blockdb.base.TableName;
 import io.blockdb.postgres.LedgerServer;
 import io.blockdb.postgres.check.FollowCheck;
 import io.blockdb.postgres.columns.ColumnChoice;
+import io.blockdb.postgres.columns.FollowOption;
 import io.blockdb.postgres.columns.HashSecret;
 import io.blockdb.postgres.columns.Selection;
 import io.blockdb.postgres.ledger.LedgerWriter;
@@ -14,6 +15,7 @@ import io.blockdb.postgres.records.Position;
 import io.blockdb.postgres.records.TableState;
 import io.blockdb.postgres.setup.FollowSetup;
 import io.blockdb.postgres.setup.SchemaTables;
+import io.blockdb.postgres.source.AuthorTrigger;
 import io.blockdb.postgres.source.FollowException;
 import io.blockdb.postgres.source.Publication;
 import io.blockdb.postgres.source.Source;
@@ -36,7 +38,7 @@ public record FollowRemoval(Source source, LedgerServer server, HashSecret secre
     /** Removes the named tables and schemas, or without any all of them. Returns a sentence for the user. */
     public String run(Set<TableName> named, Set<String> schemas) throws SQLException {
         String slot = source.name().inSource();
-        progress.await(source::tryLock, true, "the follower '" + source.name().text() + "' is running");
+        awaitStop();
         progress.awaitSlot(source, true);
         try {
             LedgerWriter writer = new LedgerWriter(server, source.name(), progress);
@@ -44,6 +46,7 @@ public record FollowRemoval(Source source, LedgerServer server, HashSecret secre
                 throw wouldLose("this ledger has never read the slot " + slot);
             }
             if (writer.hasPosition() && removeTables(writer, named, schemas)) {
+                new AuthorTrigger(source).removeExcept(writer.state().oidsWithTrigger());
                 return "Stopped following "
                         + Stream.concat(schemas.stream(), named.stream()).toList() + ". The records stay";
             }
@@ -52,12 +55,39 @@ public record FollowRemoval(Source source, LedgerServer server, HashSecret secre
         }
         Publication publication = new Publication(source);
         if (source.slot() == null && publication.oid() == 0) {
+            new AuthorTrigger(source).removeExcept(List.of());
             return "PostgreSQL has no slot or publication " + slot;
         }
         progress.awaitSlot(source, true);
         source.dropSlot();
-        publication.drop();
+        try {
+            publication.drop();
+        } catch (FollowException refusal) {
+            // The admin gets all statements at once.
+            try {
+                new AuthorTrigger(source).removeExcept(List.of());
+            } catch (FollowException further) {
+                throw FollowException.all(List.of(refusal, further));
+            }
+            throw refusal;
+        }
+        new AuthorTrigger(source).removeExcept(List.of());
         return "Removed the slot and the publication " + slot + ". The records stay";
+    }
+
+    /** Removes only the author trigger. Returns a sentence for the user. */
+    public String removeTrigger() throws IOException, SQLException {
+        awaitStop();
+        LedgerWriter writer = new LedgerWriter(server, source.name(), progress);
+        if (writer.hasPosition()) {
+            writer.store(writer.state().without(FollowOption.AUTHORS));
+        }
+        new AuthorTrigger(source).removeExcept(List.of());
+        return "No table has the author trigger " + source.name().inSource() + " now";
+    }
+
+    private void awaitStop() throws SQLException {
+        progress.await(source::tryLock, true, "the follower '" + source.name().text() + "' is running");
     }
 
     private FollowException wouldLose(String problem) {
@@ -115,6 +145,9 @@ public record FollowRemoval(Source source, LedgerServer server, HashSecret secre
         FollowState state = FollowSetup.takeOver(source, writer, progress, writer.state())
                 .with(declined)
                 .withSchemas(keptSchemas);
+        if (!others) {
+            state = state.without(FollowOption.AUTHORS);
+        }
         for (TableName table : removed) {
             if (others) {
                 new Publication(source).remove(state.table(table).membership());

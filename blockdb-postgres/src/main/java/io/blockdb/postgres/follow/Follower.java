@@ -15,6 +15,7 @@ import io.blockdb.postgres.rows.ChangeStream;
 import io.blockdb.postgres.setup.FollowSetup;
 import io.blockdb.postgres.setup.Prerequisites;
 import io.blockdb.postgres.setup.TableAdmission;
+import io.blockdb.postgres.setup.TriggerUpkeep;
 import io.blockdb.postgres.source.FollowException;
 import io.blockdb.postgres.source.FollowerName;
 import io.blockdb.postgres.source.Interval;
@@ -26,6 +27,7 @@ import io.blockdb.service.ErrorCode;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -48,6 +50,10 @@ public final class Follower {
     private final boolean once;
     private final boolean failover;
     private final FollowProgress progress;
+    private final TriggerUpkeep triggers;
+
+    /** Whether a write has met a record that it did not expect. After one reused key of an event, more are likely. */
+    private boolean overtaken;
 
     /** Holds until the backlog is recorded. A later gap needs a new decision. */
     private boolean repair;
@@ -71,6 +77,7 @@ public final class Follower {
         this.repair = repair;
         this.failover = failover;
         this.progress = progress;
+        triggers = new TriggerUpkeep(selection, progress);
     }
 
     public void run(PostgresUrl url, @Nullable FollowerName name) throws IOException, SQLException {
@@ -94,6 +101,7 @@ public final class Follower {
                         || String.valueOf(e.getSQLState()).matches("55...|42704|42P01");
                 retry(e, passing, url + ": " + SqlSession.message(e));
             } catch (LedgerWriter.OvertakenException e) {
+                overtaken = true;
                 progress.warn("reading the position again: " + e.getMessage());
             } catch (CallException e) {
                 ApiProblem problem = e.problem();
@@ -125,6 +133,9 @@ public final class Follower {
     }
 
     private void follow(Source source, LedgerWriter writer) throws IOException, SQLException {
+        if (!overtaken && !repair) {
+            writer.assumeNewEventKeys();
+        }
         TableAdmission admission = new TableAdmission(source, server, writer, selection, progress);
         FollowSetup setup = new FollowSetup(source, writer, admission, progress);
         promoted = failover && setup.isPromoted();
@@ -211,6 +222,7 @@ public final class Follower {
                     if (admission.admitNew(watcher)) {
                         watcher.readAll();
                     }
+                    triggers.run(source, writer.state());
                 } else {
                     admitting = comparisons.step(reached);
                     done = once && !admitting && reached.lsn() >= backlogEnd && !comparisons.isBusy();
@@ -228,7 +240,8 @@ public final class Follower {
             throw e;
         }
         watcher.gaps().forEach(gap -> progress.warn(gap));
-        List<FollowException> halts = comparisons.halts();
+        List<FollowException> halts = new ArrayList<>(comparisons.halts());
+        halts.addAll(triggers.refusals());
         if (!halts.isEmpty()) {
             throw FollowException.all(halts);
         }

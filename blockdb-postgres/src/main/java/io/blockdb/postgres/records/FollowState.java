@@ -126,6 +126,17 @@ public record FollowState(
         return new FollowState(identity, epoch, publication, tables, incidents, schemas, all, legacy);
     }
 
+    public FollowState without(FollowOption option) {
+        Set<FollowOption> rest = new TreeSet<>(options);
+        rest.remove(option);
+        return new FollowState(identity, epoch, publication, tables, incidents, schemas, rest, legacy);
+    }
+
+    /** The ids of the tables that need the author trigger. */
+    public List<Long> oidsWithTrigger() {
+        return oids(has(FollowOption.AUTHORS) ? followed() : List.of());
+    }
+
     FollowState takenOver() {
         return new FollowState(identity, epoch, publication, tables, incidents, schemas, options, false);
     }

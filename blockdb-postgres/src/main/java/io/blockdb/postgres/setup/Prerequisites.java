@@ -2,11 +2,13 @@ package io.blockdb.postgres.setup;
 
 import io.blockdb.base.TableName;
 import io.blockdb.postgres.LedgerServer;
+import io.blockdb.postgres.columns.FollowOption;
 import io.blockdb.postgres.columns.Selection;
 import io.blockdb.postgres.ledger.LedgerTables;
 import io.blockdb.postgres.ledger.LedgerWriter;
 import io.blockdb.postgres.records.FollowState;
 import io.blockdb.postgres.records.TableState;
+import io.blockdb.postgres.source.AuthorTrigger;
 import io.blockdb.postgres.source.FollowException;
 import io.blockdb.postgres.source.Publication;
 import io.blockdb.postgres.source.Source;
@@ -96,7 +98,12 @@ public final class Prerequisites {
         check(() -> new LedgerTables(server, source.name())
                 .requirePreparable(
                         events, own, TableAdmission.provedAmong(selection, state, events.keySet(), added.keySet())));
-        new Publication(source).requireRightToPublish(added.values());
+        check(() -> new Publication(source).requireRightToPublish(added.values()));
+        if (state.withOptions(selection.options()).has(FollowOption.AUTHORS)) {
+            List<Long> oids = new ArrayList<>(state.oids(state.followed()));
+            added.values().forEach(table -> oids.add(table.oid()));
+            new AuthorTrigger(source).requireRightToInstall(oids);
+        }
     }
 
     /** The tables that the options ask for, and that the follower does not know under any name. */

@@ -8,6 +8,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -70,7 +71,8 @@ public record AuthorTrigger(Source source) {
         ADMIN
     }
 
-    private record Fault(String problem, Cure cure, List<String> statements) {
+    /** @param table null for a fault of the function */
+    private record Fault(@Nullable String table, String problem, Cure cure, List<String> statements) {
 
         FollowException refusal(String failure) {
             return FollowException.refusal(
@@ -81,7 +83,12 @@ public record AuthorTrigger(Source source) {
     }
 
     /** @param function what must be corrected before the tables; null if nothing */
-    private record Faults(@Nullable Fault function, List<Fault> others) {}
+    private record Faults(@Nullable Fault function, List<Fault> others) {
+
+        Stream<Fault> all() {
+            return Stream.concat(Stream.ofNullable(function), others.stream());
+        }
+    }
 
     private String name() {
         return source.name().inSource();
@@ -97,21 +104,35 @@ public record AuthorTrigger(Source source) {
     }
 
     private static List<FollowException> problems(Faults faults, Map<Fault, String> failures) {
-        return Stream.concat(Stream.ofNullable(faults.function()), faults.others().stream())
+        return faults.all()
                 .map(fault -> fault.refusal(failures.getOrDefault(fault, "")))
                 .toList();
+    }
+
+    /** Throws the {@link #problems}, unless this user can correct them all. */
+    public void requireRightToInstall(Collection<Long> oids) throws SQLException {
+        Faults faults = find(oids);
+        boolean lacksSchema = faults.function() != null
+                && source.sql()
+                        .value(
+                                "SELECT to_regnamespace(?) IS NULL AND NOT has_database_privilege(current_database(), 'CREATE')",
+                                name())
+                        .equals("t");
+        if (lacksSchema || faults.all().anyMatch(fault -> fault.cure() == Cure.ADMIN)) {
+            throw FollowException.all(problems(faults, Map.of()));
+        }
     }
 
     /**
      * Installs what is missing, one table in each transaction. Returns the {@link #problems} that remain.
      *
      * @param enable whether to enable the triggers that somebody has disabled
-     * @param corrected takes each problem that is gone
+     * @param corrected takes each table whose trigger it has installed or enabled
      */
     public List<FollowException> install(Collection<Long> oids, boolean enable, Consumer<String> corrected)
             throws SQLException {
         Faults faults = find(oids);
-        List<Fault> due = Stream.concat(Stream.ofNullable(faults.function()), faults.others().stream())
+        List<Fault> due = faults.all()
                 .filter(fault -> fault.cure() == Cure.FOLLOWER || (enable && fault.cure() == Cure.FOLLOWER_IF_ASKED))
                 .collect(Collectors.toCollection(ArrayList::new));
         if (due.isEmpty() || (faults.function() != null && !due.contains(faults.function()))) {
@@ -123,7 +144,7 @@ public record AuthorTrigger(Source source) {
         for (Fault fault : due) {
             String failure = attempt(fault.statements());
             if (failure == null) {
-                corrected.accept(fault.problem());
+                Optional.ofNullable(fault.table()).ifPresent(corrected);
             } else {
                 failures.put(fault, failure);
                 if (fault.equals(faults.function()) || failures.size() == FAILURES_MAX) {
@@ -135,6 +156,9 @@ public record AuthorTrigger(Source source) {
     }
 
     private Faults find(Collection<Long> oids) throws SQLException {
+        if (oids.isEmpty()) {
+            return new Faults(null, List.of());
+        }
         List<String> found =
                 source.sql().run(FUNCTION, BODY, name()).stream().findAny().orElse(List.of("0", "0", "", ""));
         String id = found.get(0);
@@ -152,6 +176,7 @@ public record AuthorTrigger(Source source) {
         }
         if (!grant.isEmpty()) {
             others.add(new Fault(
+                    null,
                     "the owner of " + function() + " may send no message, so no change gets its author",
                     Cure.ADMIN,
                     List.of(grant)));
@@ -165,13 +190,17 @@ public record AuthorTrigger(Source source) {
             statements.addAll(definition(true));
             return new Faults(
                     new Fault(
-                            "the owner of " + function() + " does not own all followed tables", Cure.ADMIN, statements),
+                            null,
+                            "the owner of " + function() + " does not own all followed tables",
+                            Cure.ADMIN,
+                            statements),
                     others);
         }
         return new Faults(
                 sound
                         ? null
                         : new Fault(
+                                null,
                                 "the function " + function() + (id.equals("0") ? " is missing" : " was altered"),
                                 ownsAll ? Cure.FOLLOWER : Cure.ADMIN,
                                 definition(!owner.equals("0"))),
@@ -196,11 +225,13 @@ public record AuthorTrigger(Source source) {
         String always = "ALTER TABLE ONLY " + table + " ENABLE ALWAYS TRIGGER " + name() + ";";
         Cure cure = owned ? Cure.FOLLOWER : Cure.ADMIN;
         return switch (enabled) {
-            case "" -> new Fault(subject + " is missing", cure, List.of(create, always));
+            case "" -> new Fault(table, subject + " is missing", cure, List.of(create, always));
             case "O" ->
-                new Fault(subject + " is disabled for session_replication_role = replica", cure, List.of(always));
+                new Fault(
+                        table, subject + " is disabled for session_replication_role = replica", cure, List.of(always));
             default ->
-                new Fault(subject + " is disabled", owned ? Cure.FOLLOWER_IF_ASKED : Cure.ADMIN, List.of(always));
+                new Fault(
+                        table, subject + " is disabled", owned ? Cure.FOLLOWER_IF_ASKED : Cure.ADMIN, List.of(always));
         };
     }
 

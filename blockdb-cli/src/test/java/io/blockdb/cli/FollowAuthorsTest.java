@@ -321,9 +321,23 @@ class FollowAuthorsTest extends FollowFixture {
         for (String question : List.of("diff", "log")) {
             String file = temp.resolve(question + ".html").toString();
             says(0, "", search("evidence --question " + question + " --output " + file, guest));
-            has(
+            String key = cli.run("key").out().strip();
+            says(
+                    0,
                     "eve_example.com%23EXT%23@corp.example",
-                    cli.run("check", file, "--output", "csv").out());
+                    cli.run(
+                            "check",
+                            file,
+                            "--key",
+                            key,
+                            "-o",
+                            "jsonl",
+                            "--question",
+                            question,
+                            "--table",
+                            "public.t",
+                            "--author",
+                            guest));
         }
     }
 

@@ -3,6 +3,7 @@ package io.blockdb.cli;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -40,6 +41,16 @@ class FollowEventsTest extends FollowFixture {
         says(0, "2 rows in 1 table", follow("--check"));
         says(0, "repaired 0 rows", follow("--once --repair"));
         assertEquals("{1=a, 1%%2=a, 1%%3=v3, 1%%4=v4, 1%%5=v5, 1%%6=v6, 2=ERASED, 2%%2=new, 3=c}", events());
+    }
+
+    @Test
+    void aSingleEventIsKeptBesideAnEqualOrErasedOne() throws Exception {
+        erase("public.t", "2");
+        for (String row : List.of("(1, 'a')", "(2, 'b')")) {
+            query("INSERT INTO t VALUES " + row);
+            says(0, "Recorded 1", follow("--once"));
+        }
+        assertEquals("{1=a, 1%%2=a, 2=ERASED, 2%%2=b, 3=c}", events());
     }
 
     @Test

@@ -123,8 +123,9 @@ class FollowTriggerTest extends FollowFixture {
         recorded("commit").stream().skip(1).forEach(record -> has("\"logins\":[\"ann\"]", record));
         String shown =
                 follow("--show " + query("SELECT xmin FROM t WHERE id = 1")).out();
-        has("users: 'ann (database login)'\n-id: 2", shown);
+        has("users: 'ann (database login)'\n-{\"id\":2", shown);
         has("users: 'ann'\n-v", shown);
+        says(0, "bob", cli.run("find", "postgres_transactions", "--where", "logins = \"bob\""));
         says(0, "found 1 entry", cli.run("log", "--author", "bob", "--reference", "database login"));
     }
 

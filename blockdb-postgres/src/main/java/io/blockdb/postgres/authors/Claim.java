@@ -52,7 +52,9 @@ public record Claim(@Nullable String user, String reference, Kind kind, String l
                     next = parser.skipChildren().nextToken();
                     if (field.equals("user")) {
                         user = text;
-                        kind = scalar || value == JsonToken.VALUE_NULL ? Kind.USER : Kind.UNREADABLE;
+                        // U+FFFD stands for bytes that are no UTF-8, so two names could become one.
+                        boolean readable = scalar && (fromTrigger || text.indexOf(0xFFFD) < 0);
+                        kind = readable || value == JsonToken.VALUE_NULL ? Kind.USER : Kind.UNREADABLE;
                     } else if (fromTrigger && field.equals("login")) {
                         login = text;
                     } else if (field.equals("reference")) {

@@ -26,7 +26,8 @@ class TransactionAuthorTest {
 
     @Test
     void anUnusableNameIsStillAnotherUser() {
-        for (String other : List.of("{'user':{'id':7}}", "{'user':'O'Brien'}", "{'why':'cu", "{'user':", "{")) {
+        for (String other : List.of(
+                "{'user':{'id':7}}", "{'user':'m\ufffdller'}", "{'user':'O'Brien'}", "{'why':'cu", "{'user':", "{")) {
 
             assertEquals("", author("", other), other);
             assertEquals("/several users", author("", other, "{'user':'ann'}"), other);

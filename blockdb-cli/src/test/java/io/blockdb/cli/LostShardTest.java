@@ -46,7 +46,7 @@ final class LostShardTest {
 
     @Test
     @Tag("full")
-    void aTableThatTheShardHasLostIsWholeInANewDatabase() throws Exception {
+    void theShardGetsTheDefinitionsThatItHasLost() throws Exception {
         try (Site site = new Site(temp, 2)) {
             site.start(List.of("a"), Map.of("database.backup_dir", site.path("backups")));
             String url = site.url("a");
@@ -59,12 +59,16 @@ final class LostShardTest {
             site.run("--url", url, "key", "rotate", "--lost");
             assertTrue(lostTransactions(site).contains("put 'people' in table _tables"));
 
-            site.run("--url", url, "export", "--definitions", "--output", site.path("move.jsonl"));
-            site.run("-d", site.path("new"), "import", "--definitions", site.path("move.jsonl"));
-
-            String tables = site.run("-d", site.path("new"), "table", "list").out();
-            assertTrue(tables.contains("\"people\",\"policy\":\"versioned\",\"erasable\":true"), tables);
-            assertTrue(site.run("-d", site.path("new"), "hold", "list").out().contains("case-17"));
+            for (int i = 0; i < KEYS; i++) {
+                site.run("--url", url, "put", "k" + i, "{\"town\":1}", "--table", "people");
+                site.run("--url", url, "put", "k" + i, "{\"town\":2}", "--table", "people");
+                String refusal = site.post(
+                        "a",
+                        "/api/v1/erase/revisions",
+                        "{\"table\":\"people\",\"key\":\"k" + i + "\",\"revisions\":\"all\",\"reason\":\"asked\"}");
+                assertTrue(refusal.contains("case-17"), refusal);
+            }
+            site.run("--url", url, "verify");
         }
     }
 

@@ -17,6 +17,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.locks.Lock;
@@ -76,17 +77,31 @@ public final class DefinitionAgreement {
 
     // ---- Comparing
 
-    /** Compares the available shards that were not compared yet. One that does not answer is left for the next call. */
+    /**
+     * Compares the available shards that were not compared yet.
+     *
+     * @throws IOException if one has failed. The others are compared nevertheless
+     */
     public void compareAvailable() throws IOException {
-        compare(List.of());
+        Collection<IOException> failures = compare(List.of()).values();
+        if (!failures.isEmpty()) {
+            throw failures.iterator().next();
+        }
     }
 
-    /** @param needed shards that must be compared afterwards */
-    private void compare(Collection<Integer> needed) throws IOException {
-        List<Integer> shards = reachable(needed);
-        if (compared.containsAll(shards)) {
-            return;
+    private void requireCompared(List<Integer> shards) throws IOException {
+        Map<Integer, IOException> failures = compared.containsAll(shards) ? Map.of() : compare(shards);
+        for (int shard : shards) {
+            if (failures.containsKey(shard)) {
+                throw failures.get(shard);
+            }
         }
+    }
+
+    /** Compares some shards, and all others that are available. Returns the failures by shard. */
+    private Map<Integer, IOException> compare(Collection<Integer> needed) throws IOException {
+        List<Integer> shards = reachable(needed);
+        Map<Integer, IOException> failures = new TreeMap<>();
         for (int shard : needed) {
             if (!compared.contains(shard)) {
                 // Wait for a shard that is away without the lock.
@@ -98,26 +113,19 @@ public final class DefinitionAgreement {
             // Two shards may agree, and both lack what a third one has. So none counts before all are read.
             List<Integer> read = new ArrayList<>(List.of(0));
             for (int shard : shards.subList(1, shards.size())) {
-                if (!compared.contains(shard) && tryToCompare(shard, needed.contains(shard))) {
-                    read.add(shard);
+                try {
+                    if (!compared.contains(shard)) {
+                        compareWithFirst(shard).forEach(each -> LOG.warn("{}. {}", each.text(), each.advice()));
+                        read.add(shard);
+                    }
+                } catch (IOException e) {
+                    failures.put(shard, e);
                 }
             }
             compared.addAll(read);
+            return failures;
         } finally {
             comparing.unlock();
-        }
-    }
-
-    private boolean tryToCompare(int shard, boolean needed) throws IOException {
-        try {
-            compareWithFirst(shard).forEach(each -> LOG.warn("{}. {}", each.text(), each.advice()));
-            return true;
-        } catch (IOException e) {
-            if (needed) {
-                throw e;
-            }
-            LOG.debug("the definitions of shard {} are compared later", shard, e);
-            return false;
         }
     }
 
@@ -261,12 +269,6 @@ public final class DefinitionAgreement {
     }
 
     // ---- Refusing
-
-    private void requireCompared(List<Integer> shards) throws IOException {
-        if (!compared.containsAll(shards)) {
-            compare(shards);
-        }
-    }
 
     /** Whether all shards are known to agree. */
     boolean isSettled() {

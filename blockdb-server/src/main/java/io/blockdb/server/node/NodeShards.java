@@ -73,17 +73,26 @@ public final class NodeShards {
     }
 
     /** Waits until all shards work and this member's replicas have caught up. Then compares their definitions. */
-    void awaitAll(Consumer<String> waitingFor) throws IOException {
+    void awaitAll(Consumer<String> waitingFor) {
         long begin = System.nanoTime();
         while (!member.isStopped() && System.nanoTime() - begin < START_NANOS) {
             String problem = problem(created.join().replicas().topology());
+            problem = problem.isEmpty() ? compareDefinitions() : problem;
             if (problem.isEmpty()) {
-                waitingFor.accept("comparing the definitions of the shards");
-                created.join().agreement().compareAvailable();
                 return;
             }
             waitingFor.accept(problem);
             LockSupport.parkNanos(LOOK_NANOS);
+        }
+    }
+
+    /** Returns why that has failed; empty if it has not. */
+    private String compareDefinitions() {
+        try {
+            created.join().agreement().compareAvailable();
+            return "";
+        } catch (IOException | RuntimeException e) {
+            return "the definitions of the shards cannot be compared: " + e.getMessage();
         }
     }
 

@@ -71,6 +71,12 @@ final class JoiningReplica implements LifecycleRunner.Replica {
         replica.clocks.requireTimeOfFounders();
         host.config.founderCheck().run(shard, replica.openDatabase());
         initializer.initializeLedger(replica);
+        recordLoss();
+    }
+
+    /** As {@link MemberBreaks#beforeForming}. */
+    void recordLoss() throws IOException {
+        host.breaks.beforeForming(replica, formerLog);
     }
 
     @Override
@@ -89,7 +95,12 @@ final class JoiningReplica implements LifecycleRunner.Replica {
 
     @Override
     public boolean hasHeadOf(MemberInfo server) throws IOException {
-        return replica.engine().pointAt(server.blocks()).lastHash().toString().equals(server.lastHash());
+        Engine own = replica.engine();
+        boolean has = own.pointAt(server.blocks()).lastHash().toString().equals(server.lastHash());
+        if (!has) {
+            host.breaks.recordChoice(own, BlockTransfer.findFork(server, replica.channels, own));
+        }
+        return has;
     }
 
     @Override
@@ -119,6 +130,7 @@ final class JoiningReplica implements LifecycleRunner.Replica {
             Set<String> names = new HashSet<>(member.names()); // An older release tells no details.
             member.details().voters().forEach(each -> names.add(each.nodeId()));
             replica.keys.dropKeysOfOthers(names, member);
+            host.breaks.beforeJoining(replica, member.leader());
             return point;
         } catch (MemberRefusedException e) {
             recordFork(member);

@@ -99,7 +99,8 @@ final class ShardBootstrap {
     private void form(List<Integer> shards) throws IOException {
         for (int shard : shards) {
             RaftMember member = host.member(shard);
-            if (member != null) {
+            if (member != null && member.group().id() == null) {
+                member.joining.recordLoss();
                 member.lifecycle.form();
             }
         }

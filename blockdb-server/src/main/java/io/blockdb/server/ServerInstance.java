@@ -11,6 +11,7 @@ import io.blockdb.server.anchors.AnchorScheduler;
 import io.blockdb.server.anchors.WitnessSetup;
 import io.blockdb.server.backup.BackupTask;
 import io.blockdb.server.backup.FirstStartCheck;
+import io.blockdb.server.config.AuthSettings;
 import io.blockdb.server.config.ClusterSettings;
 import io.blockdb.server.config.FileDescriptorBudget;
 import io.blockdb.server.config.NetworkExposure;
@@ -214,7 +215,8 @@ record ServerInstance(
                 options,
                 config.get(ClusterSettings.NODE_ID),
                 config.get(ServerSettings.HOST) + ":" + config.get(ServerSettings.PORT),
-                config.get(DatabaseSettings.DISK_WATERMARK));
+                config.get(DatabaseSettings.DISK_WATERMARK),
+                config.get(AuthSettings.ENABLED));
     }
 
     /** The first admin is usually older than the cluster. */

@@ -67,7 +67,7 @@ public final class Retention {
 
     /**
      * Erases now what {@link #eraseAfter} would erase in the background, and returns when the bytes are overwritten and
-     * their space is free. It trusts the clock, even if that has just leapt ahead.
+     * their space is free. It trusts the clock, even if that has just leapt ahead, and does not wait for {@link #resume}.
      *
      * @return the number of values that were erased
      */
@@ -76,25 +76,25 @@ public final class Retention {
     }
 
     /**
-     * Whether the background erasure waits for {@link #resume}. It does after a restore, a recovery or a repair that may have lost
-     * blocks, because those may have had a hold or a longer period.
+     * Why the background erasure waits for {@link #resume}: a sentence for each restore, recovery or repair that may have lost a
+     * hold or a longer period. Empty if it does not wait.
      */
-    public boolean isWaiting() throws IOException {
-        return !writePath.breaks().unresumed().isEmpty();
+    public List<String> waitsFor() throws IOException {
+        return writePath.breaks().unresumed().stream().map(Break::sentence).toList();
     }
 
     /**
      * Lets the background erasure go on, and records that in the ledger. First repeat the holds and periods that were lost.
      *
-     * @return false if it did not {@linkplain #isWaiting wait}; nothing was written then
+     * @return what it has {@linkplain #waitsFor waited for}. If that is empty, nothing was written
      */
-    public boolean resume(String author) throws IOException {
+    public List<String> resume(String author) throws IOException {
         long now = views.get().timeMicros();
         List<Break> losses = writePath.breaks().unresumed();
         for (Break loss : losses) {
             writePath.record(loss.resumed(now, author));
         }
-        return !losses.isEmpty();
+        return losses.stream().map(Break::sentence).toList();
     }
 
     /**

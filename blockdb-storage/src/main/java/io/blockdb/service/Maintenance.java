@@ -9,6 +9,7 @@ import io.blockdb.db.RevisionScope;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,6 +33,15 @@ public interface Maintenance {
     ErasedRecord eraseRevisions(
             TableName table, byte[] key, RevisionScope scope, String reason, String author, @Nullable Duration patience)
             throws IOException;
+
+    /**
+     * As {@code Retention.resume}, in all ledgers.
+     *
+     * @param dryRun whether to change nothing
+     * @param author who decides it; a server records its caller instead
+     * @return a sentence for each break that the erasure has waited for
+     */
+    List<String> resumeErasure(boolean dryRun, String author) throws IOException;
 
     /**
      * Changes the key that signs.

@@ -177,12 +177,12 @@ class BreaksTest {
             restore(options().withBackgroundErasure(true));
             assertTrue(retention().problem().contains("erase --resume"));
             db.put(KEY, KEY);
-            assertTrue(db.retention().isWaiting());
+            assertEquals(1, db.retention().waitsFor().size());
             assertFalse(isErased());
 
-            assertTrue(db.retention().resume("ada"));
+            assertEquals(db.retention().waitsFor(), db.retention().resume("ada"));
             assertNull(retention().problem());
-            assertFalse(db.retention().resume("ada"));
+            assertEquals(List.of(), db.retention().resume("ada"));
             Await.await("the value is erased", this::isErased);
         }
         assertEquals(List.of(Kind.RESTORED, Kind.RESTORED, Kind.RESUMED, Kind.RESUMED), kinds());
@@ -223,8 +223,8 @@ class BreaksTest {
     void resumingDoesNotForkTheLedgerOfACluster() throws IOException {
         disk.setContent(ROOT.resolve("MEMBERS"), "id\nlocalhost:1\n".getBytes(UTF_8));
         Break restored = restore(options());
-        assertTrue(db.retention().resume(""));
-        assertFalse(db.retention().isWaiting());
+        db.retention().resume("");
+        assertEquals(List.of(), db.retention().waitsFor());
         assertEquals(restored.blocks(), db.engine().head().blocks());
     }
 }

@@ -270,6 +270,12 @@ public final class EmbeddedDatabase implements Database, Maintenance, Replica {
     }
 
     @Override
+    public List<String> resumeErasure(boolean dryRun, String author) throws IOException {
+        SingleShardGuard.refuse(db, "resume the erasure in all shards");
+        return dryRun ? db.retention().waitsFor() : db.retention().resume(author);
+    }
+
+    @Override
     public KeyRotation changeKey(KeyChange change, String author) throws IOException {
         return change.apply(db, author);
     }

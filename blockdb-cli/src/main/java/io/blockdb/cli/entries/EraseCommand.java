@@ -5,6 +5,7 @@ import io.blockdb.base.TableName;
 import io.blockdb.cli.backend.Database;
 import io.blockdb.cli.backend.EmbeddedDatabase;
 import io.blockdb.cli.definitions.PreviousLedgers;
+import io.blockdb.cli.options.Confirmation;
 import io.blockdb.cli.options.EndUserOption;
 import io.blockdb.cli.options.RecordsCommand;
 import io.blockdb.cli.options.TableOption;
@@ -66,7 +67,8 @@ import picocli.CommandLine.Parameters;
             "  blockdb-cli erase user/7 --table people           lists the sequence numbers of the key",
             "  blockdb-cli erase --list --output csv             all erasures",
             "  blockdb-cli erase --pending                       erasures whose bytes may still be on the disk",
-            "  blockdb-cli erase --due                           all that is older than its table's --erase-after"
+            "  blockdb-cli erase --due                           all that is older than its table's --erase-after",
+            "  blockdb-cli erase --resume                        after a restore: shows what is due, and asks"
         })
 public final class EraseCommand extends RecordsCommand {
     private static final int WAIT_MAX = 600;
@@ -152,6 +154,14 @@ public final class EraseCommand extends RecordsCommand {
                     "Erase all values that are older than their table's --erase-after. A server does that itself.")
     private boolean due;
 
+    @Option(
+            names = "--resume",
+            description = "Let the erasure of old values go on, which waits after a restore or a recovery.")
+    private boolean resume;
+
+    @Option(names = "--yes", description = "With --resume: do not ask.")
+    private boolean yes;
+
     @Override
     protected OutputFormat usualFormat() {
         return list || pending ? super.usualFormat() : OutputFormat.TABLE;
@@ -162,6 +172,15 @@ public final class EraseCommand extends RecordsCommand {
         OutputFormat format = format();
         if (!list && !pending && format != OutputFormat.TABLE && format != OutputFormat.JSON) {
             throw new UsageException("--output " + format + " needs --list or --pending");
+        }
+        if (!author.isEmpty() && root().remote()) {
+            throw new UsageException("--author: a server records the logged-in principal as the author");
+        }
+        if (resume) {
+            return resume(format);
+        }
+        if (yes) {
+            throw new UsageException("--yes needs --resume");
         }
         if (due) {
             return eraseDue(format);
@@ -197,9 +216,6 @@ public final class EraseCommand extends RecordsCommand {
         if (purge) {
             root().requireDirectory("--purge-copies", "empty quarantine/ on the machine that has the directory");
         }
-        if (!author.isEmpty() && root().remote()) {
-            throw new UsageException("--author: a server records the logged-in principal as the author");
-        }
         return scope != null
                 ? erase(given, name, key, scope, why, format)
                 : erase(given, name, key, Objects.requireNonNull(number), why, format);
@@ -209,16 +225,42 @@ public final class EraseCommand extends RecordsCommand {
         return endUser.author().through(author).toString();
     }
 
-    private int eraseDue(OutputFormat format) throws IOException {
-        if (written != null
+    private boolean selectsValues() {
+        return written != null
                 || table.given()
                 || sequence != null
                 || revisions != null
                 || reason != null
-                || !author().isEmpty()
                 || purge
                 || list
-                || pending) {
+                || pending;
+    }
+
+    private int resume(OutputFormat format) throws IOException {
+        if (selectsValues() || due || !endUser.author().toString().isEmpty()) {
+            throw new UsageException(
+                    "--resume concerns all tables: it takes no KEY, and no option but --yes, --author and --output");
+        }
+        boolean waits = database().reading(db -> ResumePreview.print(db, messages()));
+        if (waits) {
+            if (!yes && !Confirmation.ask(session(), "Resume erasing?", "this would erase the due values for good")) {
+                messages().line("Nothing was changed");
+                return ExitCode.NO;
+            }
+            database().signing(db -> db.maintenance().resumeErasure(false, author()));
+        }
+        if (format == OutputFormat.TABLE) {
+            out().line(waits ? "Resumed the erasure of old values" : "The erasure of old values waits for no admin");
+        } else {
+            try (Rows rows = Rows.object(out(), List.of(Column.flag("resumed", "")), false)) {
+                rows.add(waits);
+            }
+        }
+        return ExitCode.DONE;
+    }
+
+    private int eraseDue(OutputFormat format) throws IOException {
+        if (selectsValues() || !author().isEmpty()) {
             throw new UsageException(
                     "--due follows the rules of all tables: it takes no KEY, and no option but --output");
         }

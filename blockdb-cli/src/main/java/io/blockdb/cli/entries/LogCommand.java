@@ -76,7 +76,7 @@ public final class LogCommand extends BaseCommand {
     @Option(
             names = "--scope",
             paramLabel = "SCOPE",
-            description = "records (default); admin for changes of rights, rules, retention, holds and keys; or all.")
+            description = "records (default); admin for rights, rules, retention, holds, keys and restores; or all.")
     private String scope = "records";
 
     @Option(

@@ -325,6 +325,16 @@ public final class AdminCalls {
         return request.reading(fields -> fields);
     }
 
+    /** Lets the background erasure go on, and returns the breaks that it has waited for. */
+    public static ApiCall<List<String>> resumeErasure(boolean dryRun) {
+        return ApiRequest.post(
+                        "/api/v1/erasures/resume",
+                        ApiRequest.Idempotency.SAFE_WRITE,
+                        json -> json.writeBooleanField("dry_run", dryRun))
+                .slow()
+                .reading(answer -> answer.items("breaks", String.class));
+    }
+
     /** How many values a period would erase at once. */
     public static ApiCall<DueCount> countDue(TableName table, Duration period) {
         return ApiRequest.get("/api/v1/tables")

@@ -51,6 +51,7 @@ public final class MaintenanceService {
     private final @Nullable Path backups;
     private final @Nullable ClusterBackup ofShards;
     private final BackupTask continuous;
+    private final ErasureResumption resumption;
     private final AtomicBoolean running = new AtomicBoolean();
 
     MaintenanceService(Node node, @Nullable Path backups, BackupTask continuous) {
@@ -58,6 +59,7 @@ public final class MaintenanceService {
         this.node = node;
         this.backups = backups;
         this.continuous = continuous;
+        this.resumption = new ErasureResumption(node);
         this.ofShards = shards == null ? null : new ClusterBackup(shards);
     }
 
@@ -140,6 +142,11 @@ public final class MaintenanceService {
                     members,
                     continuous.isOn() ? continuous.isPending(target.shard(), last) : null,
                     named.members());
+        }
+
+        @Override
+        public List<String> resumeErasure(boolean dryRun, String author) throws IOException {
+            return resumption.resume(dryRun, confirmed(author));
         }
 
         @Override

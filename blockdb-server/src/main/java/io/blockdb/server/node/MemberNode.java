@@ -13,6 +13,7 @@ import io.blockdb.raft.group.MemberConfig;
 import io.blockdb.raft.group.MemberConfig.FounderCheck;
 import io.blockdb.raft.group.MemberStatus;
 import io.blockdb.raft.membership.FormerCluster;
+import io.blockdb.server.config.AuthSettings;
 import io.blockdb.server.config.ClusterSettings;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.service.NotServedException;
@@ -111,6 +112,7 @@ public final class MemberNode extends ReplicaNode {
             RaftMember started = startMember(settings);
             started.answerWith(this::answer);
             started.reportFault(this::fault);
+            started.reportAuthentication(this::authenticates);
             member = started;
             for (String reason = awaited(started); !reason.isEmpty(); reason = awaited(started)) {
                 if (stopped) {
@@ -165,6 +167,12 @@ public final class MemberNode extends ReplicaNode {
             count(held.recentMembers());
         }
         return vote.policy();
+    }
+
+    /** Every member applies what the majority demands, so all give the same answer. */
+    private @Nullable Boolean authenticates() {
+        AccessPolicy majority = majorityPolicy();
+        return majority.equals(AccessPolicy.NONE) ? null : majority.isOn(AuthSettings.ENABLED);
     }
 
     @Override

@@ -19,6 +19,7 @@ record AskingAboutRetention(Asking asking) {
         }
         asking.request("countDue").expect(200);
         asking.request("countDue").with("erase_after", "6m").expect(400);
+        asking.request("resumeErasure").expect(200);
         asking.request("listTables").expect(200);
         asking.request("placeHold").expect(201);
         asking.request("placeHold").expect(200);

@@ -143,6 +143,7 @@ class RightsTest {
                     rows(ADMIN, "POST /api/v1/indexes", "DELETE /api/v1/indexes/{name}", "POST /api/v1/erase"),
                     rows(ADMIN, "POST /api/v1/erase/revisions", "POST /api/v1/implicit-tables"),
                     rows(ADMIN, "GET /api/v1/tables/{name}/due?erase_after=1d"),
+                    rows(ADMIN, "POST /api/v1/erasures/resume"),
                     rows(AUDITS, "GET /api/v1/holds"),
                     rows(ADMIN, "POST /api/v1/holds", "POST /api/v1/holds/{name}/release"),
                     rows(ADMIN, "POST /api/v1/ledger/keys/rotate", "POST /api/v1/backup", "GET /cluster/locks"),

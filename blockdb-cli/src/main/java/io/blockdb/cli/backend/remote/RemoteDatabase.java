@@ -355,6 +355,11 @@ public final class RemoteDatabase implements Database, Proofs, Maintenance {
     }
 
     @Override
+    public List<String> resumeErasure(boolean dryRun, String unused) throws IOException {
+        return execute(AdminCalls.resumeErasure(dryRun));
+    }
+
+    @Override
     public KeyRotation changeKey(KeyChange change, String unused) throws IOException {
         if (change != KeyChange.PREPARE) {
             return execute(proofs.rotateKey(change == KeyChange.REPLACE_LOST));

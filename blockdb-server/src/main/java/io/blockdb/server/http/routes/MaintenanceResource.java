@@ -74,6 +74,11 @@ record MaintenanceResource(
                         RouteAccess.ADMIN,
                         RequestBodyReader.first(BODY_BYTES_MAX, this::eraseRevisions)),
                 new Route(HandlerType.GET, "/api/v1/erasures", RouteAccess.AUDIT, targets.all(this::erasures)),
+                new Route(
+                        HandlerType.POST,
+                        "/api/v1/erasures/resume",
+                        RouteAccess.ADMIN,
+                        RequestBodyReader.small(this::resume)),
                 new Route(HandlerType.POST, "/api/v1/backup", RouteAccess.ADMIN, RequestBodyReader.small(this::backup)),
                 new Route(
                         HandlerType.POST,
@@ -214,6 +219,14 @@ record MaintenanceResource(
             throw PaginationCursor.bad();
         }
         return new ErasurePosition((int) cursor.height(), cursor.sequence());
+    }
+
+    private void resume(Context ctx) throws IOException {
+        boolean dryRun = HttpArguments.body(ctx, "dry_run").flag("dry_run", false);
+        List<String> breaks = maintenance
+                .of(new LedgerTarget(HttpArguments.guard(ctx), 0, true))
+                .resumeErasure(dryRun, "");
+        HttpReplies.success(ctx, json -> RecordJson.field(json, "breaks", breaks));
     }
 
     private void backup(Context ctx) throws IOException {

@@ -1,0 +1,47 @@
+package io.blockdb.cli.entries;
+
+import io.blockdb.base.TableName;
+import io.blockdb.cli.backend.Database;
+import io.blockdb.cli.output.ErrorOutput;
+import io.blockdb.db.DueCount;
+import io.blockdb.db.Hold;
+import io.blockdb.db.RetentionRule;
+import io.blockdb.service.Moment;
+import io.blockdb.text.CountFormat;
+import io.blockdb.text.Text;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+
+/** What an admin must know before {@code erase --resume}: what may be lost, what is due, and which holds stand. */
+final class ResumePreview {
+    private ResumePreview() {}
+
+    /** Returns whether the erasure waits. Prints nothing if it does not. */
+    static boolean print(Database db, ErrorOutput messages) throws IOException {
+        List<String> breaks = db.maintenance().resumeErasure(true, "");
+        if (breaks.isEmpty()) {
+            return false;
+        }
+        breaks.forEach(sentence -> messages.line(Text.printable(sentence)));
+        Moment now = db.now();
+        List<Hold> holds = now.holds();
+        for (var table : now.tables(false)) {
+            TableName name = table.info().name();
+            Duration period = table.retention().eraseAfter();
+            if (!period.isZero()) {
+                DueCount due = db.store().countDue(name, period);
+                List<String> held = holds.stream()
+                        .filter(hold -> hold.table().equals(name))
+                        .map(Hold::name)
+                        .toList();
+                messages.line(
+                        Text.printable("Table '" + name + "' erases after " + RetentionRule.text(period) + ". Due now: "
+                                + (due.complete() ? "" : "at least ") + CountFormat.format(due.values(), "value")
+                                + ". Holds: " + (held.isEmpty() ? "none" : String.join(", ", held))));
+            }
+        }
+        messages.line("If a hold or a longer period is missing, first repeat it with 'hold place' or 'table alter'");
+        return true;
+    }
+}

@@ -108,7 +108,7 @@ final class MemberBreaks {
     void beforeForming(RaftMember replica, @Nullable FormerLog log) throws IOException {
         Breaks breaks = of(replica);
         LedgerPoint head = Objects.requireNonNull(replica.engine().head());
-        if (breaks.waiting().stream().anyMatch(each -> each.kind().isLoss() && each.blocks() == head.blocks())) {
+        if (breaks.unresumed().stream().anyMatch(each -> each.blocks() == head.blocks())) {
             return;
         }
         boolean recovers = host.files.isRecovering();

@@ -13,6 +13,7 @@ import io.blockdb.db.BlockDb;
 import io.blockdb.db.Clocks;
 import io.blockdb.db.MemberFiles;
 import io.blockdb.db.ReadOnlyException;
+import io.blockdb.db.format.Break;
 import io.blockdb.db.format.MemberList;
 import io.blockdb.io.DiskFileSystem;
 import io.blockdb.io.Environment;
@@ -141,6 +142,12 @@ class OneHistoryTest {
         members.member("c").host().generations.watch(List.of(members.address("a")));
     }
 
+    private void awaitChoice(String name) {
+        await(
+                name + " knows of the choice",
+                () -> MemberBreaksTest.kinds(members, name).contains(Break.Kind.CHOSEN));
+    }
+
     private void awaitListed() {
         await(
                 "c lists all",
@@ -171,6 +178,7 @@ class OneHistoryTest {
         members.database("a").put(bytes("after"), VALUE);
         rejoin("c");
         members.assertIdentical();
+        assertEquals(List.of(), MemberBreaksTest.kinds(members, "c"));
     }
 
     @Test
@@ -191,6 +199,7 @@ class OneHistoryTest {
 
         assertArrayEquals(VALUE, members.database("a").get(bytes("fork 0 of c")));
         members.assertIdentical();
+        awaitChoice("b");
     }
 
     /** The old cluster has proposed the write, and its majority lacks it. It may have been acknowledged or not. */
@@ -286,6 +295,7 @@ class OneHistoryTest {
         members.start("b");
         members.database("a").put(bytes("after"), VALUE);
         awaitProblem("c", "The operator has chosen that one");
+        awaitChoice("a");
     }
 
     /** Stops all members, and sets the other two back to copies from before a write. */

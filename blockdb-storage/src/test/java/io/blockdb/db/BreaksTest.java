@@ -227,4 +227,14 @@ class BreaksTest {
         assertEquals(List.of(), db.retention().waitsFor());
         assertEquals(restored.blocks(), db.engine().head().blocks());
     }
+
+    @Test
+    void aCopyKeepsTheBreaksThatWait() throws IOException {
+        Break first = restore(options());
+        db.backup(Path.of("/copy"), BackupOptions.DEFAULT, (done, total) -> {});
+        Restore.restore(Path.of("/copy"), Path.of("/again"), options(), null, (done, total) -> {});
+        List<Break> waiting = BreaksFile.read(disk, Path.of("/again"));
+        assertEquals(2, waiting.size());
+        assertEquals(first, waiting.get(0));
+    }
 }

@@ -8,6 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.CorruptionException;
+import io.blockdb.db.format.Break;
+import io.blockdb.db.format.BreaksFile;
 import io.blockdb.db.repair.Quarantine;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.io.MemoryFileSystem.UnsyncedPolicy;
@@ -470,5 +472,19 @@ class RepairTest {
                 assertEquals(List.of(), Quarantine.unfinished(found, Workload.ROOT));
             }
         }
+    }
+
+    @Test
+    void onlyARepairOfTheLastBlockIsABreak() throws IOException {
+        int last = frames.size() - 1;
+        for (int height : List.of(1, last)) {
+            assertEquals(List.of(), BreaksFile.read(files, Workload.ROOT));
+            damageBlock(height);
+            assertTrue(
+                    repair(files, findings(name(frames.get(height)[0])), true).repaired());
+        }
+        Break recorded = BreaksFile.read(files, Workload.ROOT).get(0);
+        assertEquals(Break.Kind.REPAIRED, recorded.kind());
+        assertEquals(frames.size(), recorded.blocks());
     }
 }

@@ -182,6 +182,9 @@ final class Operator {
         database.offline().run("-d %s verify", first.data());
         startAll();
         handOutKeys();
+        if (database.release != Release.PREVIOUS) {
+            database.admin().run("erase --resume --yes");
+        }
         awaitTakeoverOfBackup();
     }
 

@@ -195,6 +195,13 @@ class ProposalCodecTest {
     }
 
     @Test
+    void aBreakHasFixedBytes() {
+        Operation recorded = new Operation.RecordBreak(new byte[] {7}, new byte[] {8});
+        byte[] bytes = encode(List.of(new Batch("", List.of(recorded), List.of(Batch.NO_SALT), null)));
+        assertEquals("01000001" + "290107010800", HexFormat.of().formatHex(bytes, ProposalHeader.LENGTH, bytes.length));
+    }
+
+    @Test
     void conditionsComeBeforeTheOperations() throws IOException {
         byte[] bytes = encode(List.of(conditions().get(0).byFormerRules()));
         assertEquals(

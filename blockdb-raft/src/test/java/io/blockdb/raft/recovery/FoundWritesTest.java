@@ -9,6 +9,7 @@ import io.blockdb.db.Commit;
 import io.blockdb.db.Operation;
 import io.blockdb.db.Options;
 import io.blockdb.db.TablePolicy;
+import io.blockdb.db.format.Break;
 import io.blockdb.io.Environment;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.ledger.LedgerCursor;
@@ -71,7 +72,7 @@ class FoundWritesTest {
     }
 
     @Test
-    void keysAndErasuresByAgeDoNotCount(@TempDir Path root) throws IOException {
+    void keysBreaksAndErasuresByAgeDoNotCount(@TempDir Path root) throws IOException {
         Options options = Options.defaults()
                 .withEnvironment(Environment.system().withCalendar(() -> now))
                 .withBackgroundErasure(false);
@@ -81,6 +82,8 @@ class FoundWritesTest {
             Commit first = db.put(TABLE, KEY, KEY);
             db.put(TABLE, KEY, KEY);
             assertNewBlocks(true, db);
+            db.shard().record(Break.after(Break.Kind.RECOVERED, db.engine().head(), 1));
+            assertNewBlocks(false, db);
             db.rotateKey();
             assertNewBlocks(false, db);
             db.erase(TABLE, KEY, first.sequence(), "asked", "");

@@ -28,6 +28,7 @@ import io.blockdb.db.backup.MissingBackupKeys;
 import io.blockdb.db.backup.PackCatalog;
 import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.format.FileCopies;
+import io.blockdb.db.format.KnownBackups;
 import io.blockdb.db.format.MemberList;
 import io.blockdb.io.FileSystem;
 import io.blockdb.ledger.LedgerBlock;
@@ -264,6 +265,7 @@ public final class BucketRestore implements BucketAudit.Receiver {
         DataDirectory.unmarkAsPast(fileSystem, temporary);
         delete(RestoreResult.LOST);
         delete(MemberList.FILE_NAME);
+        delete(KnownBackups.ALL_NAME);
         if (first == 0) {
             delete(PROGRESS);
             target.clear();

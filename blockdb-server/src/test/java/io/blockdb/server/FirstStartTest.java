@@ -24,6 +24,7 @@ import java.nio.file.StandardCopyOption;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -144,6 +145,44 @@ class FirstStartTest {
     void aServerWithShardsRefuses() throws Exception {
         settings.put("cluster.shards", "3");
         refusesAndBothWaysOnWork();
+    }
+
+    @Test
+    @Tag("full")
+    void onlyALostShardIsCompared() throws Exception {
+        settings.put("cluster.shards", "3");
+        settings.put("cluster.node_id", machine.name);
+        start();
+        copyAndErase();
+        for (int i = 0; i < 12; i++) {
+            post("put", "{'key':'later" + i + "','value':'v'}");
+        }
+        try (Machine survivor = machine) {
+            loseShardTwo(survivor);
+            machine = new Machine("node2", root.resolve("restored"), Ports.reserveForMember(), false);
+            Files.createDirectories(machine.directory);
+            settings.put("cluster.peers", survivor.entry() + "," + machine.entry());
+            survivor.start(settings);
+            settings.put("cluster.node_id", machine.name);
+            restoreTheCopy();
+            assertRefused("shard 2 has only");
+
+            restoreTheBucket(null);
+            start();
+            await(() -> survivor.get(READ), answer -> answer.status() == 410);
+        }
+    }
+
+    private static void loseShardTwo(Machine member) throws IOException {
+        member.close();
+        Directories.delete(member.directory.resolve("shards/2"));
+        Directories.delete(member.directory.resolve("raft/shard-2"));
+        try (Stream<Path> groups = Files.list(member.directory.resolve("raft/groups"))) {
+            Directories.delete(groups.filter(group -> group.toString().endsWith("0002"))
+                    .findAny()
+                    .orElseThrow());
+        }
+        MemberFiles.request(member.directory, MemberFiles.Recovery.TOGETHER);
     }
 
     @Test

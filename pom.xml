@@ -82,6 +82,7 @@
     <chronicle-bytes.version>2026.4</chronicle-bytes.version>
     <errorprone.version>2.42.0</errorprone.version>
     <grpc.version>1.85.1</grpc.version>
+    <h2.version>2.5.252</h2.version>
     <h2-mvstore.version>2.4.240</h2-mvstore.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jackson.version>2.23.1</jackson.version>
@@ -102,6 +103,7 @@
     <lz4.version>1.16.0</lz4.version>
     <commons-compress.version>1.28.0</commons-compress.version>
     <commons-io.version>2.22.0</commons-io.version>
+    <mariadb.version>3.5.11</mariadb.version>
     <micrometer.version>1.18.1</micrometer.version>
     <nimbus-jose-jwt.version>10.11.1</nimbus-jose-jwt.version>
     <nullaway.version>0.14.4</nullaway.version>
@@ -354,6 +356,16 @@
         <groupId>org.jline</groupId>
         <artifactId>jline</artifactId>
         <version>${jline.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.h2database</groupId>
+        <artifactId>h2</artifactId>
+        <version>${h2.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.mariadb.jdbc</groupId>
+        <artifactId>mariadb-java-client</artifactId>
+        <version>${mariadb.version}</version>
       </dependency>
       <dependency>
         <groupId>org.postgresql</groupId>

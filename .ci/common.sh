@@ -95,7 +95,7 @@ install_programs() {
         openssl:openssl promtool:prometheus python3:python3 redis-server:redis-server script:bsdutils \
         /usr/bin/go:golang-go /usr/share/gocode/src/golang.org/x/mod/go.mod:golang-golang-x-mod-dev \
         pkcs11-tool:opensc softhsm2-util:softhsm2 /usr/share/doc/postgresql/copyright:postgresql \
-        gcc:gcc /usr/include/pthread.h:libc6-dev /usr/sbin/pgbouncer:pgbouncer \
+        gcc:gcc /usr/include/pthread.h:libc6-dev /usr/sbin/pgbouncer:pgbouncer /usr/sbin/mariadbd:mariadb-server-core \
         sha256sum:coreutils shellcheck:shellcheck sqlite3:sqlite3 /usr/sbin/syslog-ng:syslog-ng-mod-http &
     local debian=$!
     micromamba create -q -y -p "$work/programs" -f .ci/environment.yml

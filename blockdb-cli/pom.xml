@@ -100,6 +100,17 @@
       <groupId>io.blockdb</groupId>
       <artifactId>blockdb-testing</artifactId>
     </dependency>
+    <!-- Sources of the outbox, for its example in the manual and for OutboxSourcesTest. -->
+    <dependency>
+      <groupId>com.h2database</groupId>
+      <artifactId>h2</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.mariadb.jdbc</groupId>
+      <artifactId>mariadb-java-client</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
   <build>
     <plugins>

@@ -52,6 +52,11 @@
       <groupId>io.blockdb</groupId>
       <artifactId>blockdb-testing</artifactId>
     </dependency>
+    <dependency>
+      <groupId>com.h2database</groupId>
+      <artifactId>h2</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>

@@ -52,6 +52,7 @@ final class JavaExamplesTest {
             import com.fasterxml.jackson.databind.ObjectMapper;
             import java.math.BigDecimal;
             import java.nio.file.*;
+            import java.sql.Connection;
             import java.time.*;
             import java.util.Map;
 

@@ -42,6 +42,12 @@ interface Backend {
     /** @param sequence null for the newest entry */
     Optional<Receipt> receipt(Key key, @Nullable Long sequence);
 
+    /** Returns true if these distinct keys of one table exist, and will survive a power failure. */
+    boolean sync(List<Key> keys);
+
+    /** Whether a confirmed write may be lost while a later one of this program survives, as far as the last {@link #sync} has seen. */
+    boolean mayLoseWrites();
+
     void close();
 
     /** Asks first, because a server lets only an admin create a table, even one that exists. */

@@ -127,6 +127,21 @@ record EmbeddedBackend(BlockDb db) implements Backend {
     }
 
     @Override
+    public boolean sync(List<Key> keys) {
+        boolean written = keys.stream().allMatch(key -> find(key).isPresent());
+        return call(() -> {
+            db.engine().sync();
+            return written;
+        });
+    }
+
+    /** A power failure ends this program too. */
+    @Override
+    public boolean mayLoseWrites() {
+        return false;
+    }
+
+    @Override
     public void close() {
         try {
             db.close();

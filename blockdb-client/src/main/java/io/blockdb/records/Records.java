@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * The records of one table, as objects. A key is a text of 1 to 64,000 bytes in UTF-8.
  *
  * <p>A write is refused until the table is {@linkplain Ledger#createTable created}. It takes effect at once, so the rollback of
- * a transaction in another database does not undo it.
+ * a transaction in another database does not undo it. Use an {@link Outbox} there.
  *
  * <p>Threading: any thread.
  *

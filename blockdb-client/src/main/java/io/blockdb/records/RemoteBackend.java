@@ -16,12 +16,15 @@ import io.blockdb.client.StaleCheckpointException;
 import io.blockdb.client.Table;
 import io.blockdb.client.UnprovedException;
 import io.blockdb.client.trust.TrustedDatabase;
+import io.blockdb.client.wire.AdminCalls;
+import io.blockdb.client.wire.BulkCalls;
 import io.blockdb.client.wire.EntryCalls;
 import io.blockdb.client.wire.ProofCalls;
 import io.blockdb.db.TableInfo;
 import io.blockdb.proof.ProvedEntry;
 import io.blockdb.proof.Receipt;
 import io.blockdb.records.LedgerException.Reason;
+import io.blockdb.service.Cut;
 import io.blockdb.service.ErrorCode;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,6 +48,7 @@ final class RemoteBackend implements Backend {
     private final BlockDbClient client;
     private final @Nullable TrustedDatabase trusted;
     private volatile Tables tables = new Tables(Map.of(), 0);
+    private volatile boolean mayLoseWrites = true;
 
     private record Tables(Map<String, TableInfo> created, long listedNanos) {}
 
@@ -187,6 +191,50 @@ final class RemoteBackend implements Backend {
                         ProofCalls.USUAL.receipt(table, key.bytes(), sequence).orEmpty(ErrorCode.NOT_FOUND))
                 : Optional.ofNullable(trusted.receipt(table, key.bytes(), sequence))
                         .map(ProvedReceipt::receipt));
+    }
+
+    /** The keys are read last, because the server may have lost them in a restart that the client's retries have hidden. */
+    @Override
+    public boolean sync(List<Key> keys) {
+        return call(() -> {
+            Long height = syncedHeight();
+            TableName table = TableName.of(keys.get(0).table());
+            List<byte[]> rest = keys.stream().map(Key::bytes).toList();
+            while (!rest.isEmpty()) {
+                BulkCalls.Found found = client.call(BulkCalls.lookup(table, rest, height))
+                        .orElseThrow(() -> new LedgerException(
+                                Reason.REFUSED,
+                                "the server is too old for a relay: upgrade it to 0.4.0 or newer",
+                                null));
+                if (found.entries().size() < found.count()) {
+                    return false;
+                }
+                rest = rest.subList(found.count(), rest.size());
+            }
+            return true;
+        });
+    }
+
+    /** Null if the server shows only what is durable. Otherwise it has to sign a checkpoint, for which it syncs. */
+    private @Nullable Long syncedHeight() {
+        Cut now = client.call(EntryCalls.tables(null, false)).cut();
+        // Shards are always in a cluster, whose log makes each write durable.
+        if (now == null || now.hasShards() || syncInterval() == 0) {
+            mayLoseWrites = false;
+            return null;
+        }
+        mayLoseWrites = true;
+        return client.call(ProofCalls.USUAL.checkpoint(now.height(0) + 1)).treeSize() - 1;
+    }
+
+    private long syncInterval() {
+        return client.call(
+                AdminCalls.stats().map(stats -> stats.object("config").number("wal_sync_interval")));
+    }
+
+    @Override
+    public boolean mayLoseWrites() {
+        return mayLoseWrites;
     }
 
     @Override

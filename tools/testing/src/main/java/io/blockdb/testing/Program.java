@@ -28,6 +28,8 @@ public enum Program {
     /** Debian 12 lacks it. conda-forge has it. */
     GRPCURL("", List.of("grpcurl"), "-version"),
     LINTIAN("lintian", List.of("lintian"), "--version"),
+    /** This package starts no service. Debian has the program on the PATH of root only. */
+    MARIADB("mariadb-server-core", List.of("mariadbd", "/usr/sbin/mariadbd"), "--version"),
     /** Debian has it on the PATH of root only. */
     NGINX("nginx", List.of("nginx", "/usr/sbin/nginx"), "-v"),
     /** Old versions cannot check Ed25519 signatures as a browser does. */

@@ -1,0 +1,115 @@
+package io.blockdb.records;
+
+import io.blockdb.base.Author;
+import io.blockdb.client.Key;
+import io.blockdb.client.Table;
+import io.blockdb.db.JsonObjects;
+import io.blockdb.records.LedgerException.Reason;
+import io.blockdb.service.Bookkeeping;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * Writes each outbox row once. Its batch ends with a marker under the row's id, on the condition that this key is absent. Markers
+ * stay for ever, so they have nothing of a value.
+ *
+ * <p>Threading: any thread.
+ */
+record Markers(Backend ledger) {
+    static final Table TABLE = new Table(Bookkeeping.TABLE_OF_RELAY.toString(), Table.Policy.WRITE_ONCE, false);
+
+    static Key key(String id) {
+        return Key.of(TABLE.name(), id);
+    }
+
+    /** The id by which a source knows this ledger. Unlike the ledger's own id, it moves to a new database with the markers. */
+    String targetId() {
+        Key key = key(Bookkeeping.SOURCE_KEY);
+        Optional<Backend.Found> found = ledger.find(key);
+        if (found.isEmpty()) {
+            if (ledger.table(TABLE.name()).isEmpty()) {
+                throw new LedgerException(
+                        Reason.REFUSED,
+                        "table '" + TABLE.name()
+                                + "' was not created. Call Outbox.createTables, or run: blockdb-cli table create "
+                                + TABLE.name(),
+                        null);
+            }
+            writeOnce(List.of(), key, hidden(key, Map.of("id", UUID.randomUUID().toString())), Author.NONE);
+            found = ledger.find(key);
+        }
+        return found.map(Backend.Found::value)
+                .map(value -> String.valueOf(JsonObjects.parse(value).get("id")))
+                .orElseThrow(() -> new LedgerException(Reason.UNAVAILABLE, key + " has no value", null));
+    }
+
+    /** Returns once the ledger has the transaction, from this call or from an earlier one. It may not be synced yet. */
+    void write(String id, SourceTransaction transaction) {
+        Key key = key(id);
+        String time = transaction.time().toString();
+        ledger.requireTables(transaction.writes());
+        try {
+            writeOnce(transaction.writes(), key, hidden(key, Map.of("time", time)), transaction.author());
+        } catch (LedgerException failure) {
+            if (failure.reason() != Reason.REFUSED) {
+                throw failure;
+            }
+            writeWithoutAbsent(key, transaction, failure);
+        }
+    }
+
+    /**
+     * A ledger cannot delete a record that it lacks, such as one that is older than the outbox. The marker then names it, and
+     * {@code log} shows that marker.
+     */
+    private void writeWithoutAbsent(Key marker, SourceTransaction transaction, LedgerException refusal) {
+        List<Write> possible = new ArrayList<>();
+        List<Map<String, String>> absent = new ArrayList<>();
+        for (Write write : transaction.writes()) {
+            if (write.value() == null && ledger.find(write.key()).isEmpty()) {
+                absent.add(
+                        Map.of("table", write.key().table(), "key", write.key().text()));
+            } else {
+                possible.add(write);
+            }
+        }
+        // Another relay may have written this row meanwhile, and then the record again.
+        if (absent.isEmpty() && ledger.find(marker).isEmpty()) {
+            throw refusal;
+        }
+        byte[] value = JsonObjects.toBytes(Map.of("time", transaction.time().toString(), "absent", absent));
+        writeOnce(possible, marker, value, transaction.author());
+    }
+
+    private void writeOnce(List<Write> writes, Key marker, byte[] value, Author author) {
+        List<Write> batch = new ArrayList<>(writes);
+        batch.add(new Write(marker, value, Version.ABSENT));
+        try {
+            ledger.write(batch, author);
+        } catch (LedgerException failure) {
+            // A repeated batch can break another rule first. Only the marker shows that it was written.
+            boolean refused = failure.reason() == Reason.CONFLICT || failure.reason() == Reason.REFUSED;
+            if (!refused || ledger.find(marker).isEmpty()) {
+                throw failure;
+            }
+        }
+    }
+
+    /** Returns once these markers are on disk, and with them their batches. */
+    void requireSynced(List<String> ids) {
+        if (!ledger.sync(ids.stream().map(Markers::key).distinct().toList())) {
+            throw new LedgerException(
+                    Reason.UNAVAILABLE,
+                    "the ledger lacks a write that it has confirmed, perhaps after a power failure",
+                    null);
+        }
+    }
+
+    /** A value that {@code log} leaves out. */
+    private static byte[] hidden(Key key, Map<String, String> fields) {
+        return Bookkeeping.tag(key.bytes(), null, JsonObjects.toBytes(fields));
+    }
+}

@@ -1,0 +1,199 @@
+package io.blockdb.records;
+
+import static io.blockdb.testing.Await.await;
+
+import io.blockdb.base.DaemonThreads;
+import io.blockdb.client.Key;
+import io.blockdb.records.LedgerException.Reason;
+import io.blockdb.records.OutboxTable.Row;
+import io.blockdb.service.Bookkeeping;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Moves the oldest rows of an outbox to the ledger: it reads, writes, syncs and deletes. It keeps no position and takes no lock, so
+ * it may die at any step, and several may run at once.
+ *
+ * <p>A record's writes keep their order for three reasons:
+ *
+ * <ol>
+ *   <li>A transaction inserts its row while it holds the record's lock. So the next one gets a higher {@code seq}, and a snapshot that
+ *       has the later row has the earlier one too, unless that is synced and deleted.
+ *   <li>A row is sent only after the ledger has, and cannot lose, each earlier row of that snapshot with which it shares a record.
+ *   <li>The marker refuses a row that arrives again, however late.
+ * </ol>
+ *
+ * <p>Neighbours that share no record form a <i>group</i>. They are sent at the same time, so that they share their syncs.
+ *
+ * <p>Threading: one thread calls {@link #moveSome}, and any thread the other methods.
+ */
+final class RowMover {
+    private static final int THREADS = 32;
+    private static final int GROUP_MAX = 256;
+
+    private final OutboxTable table;
+    private final Backend ledger;
+    private final Markers markers;
+
+    /** Makes all calls to the ledger, so that they can be interrupted. An interrupt in a JDBC driver can close the source's files. */
+    private final ThreadPoolExecutor callers = new ThreadPoolExecutor(
+            THREADS,
+            THREADS,
+            10,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(),
+            DaemonThreads.numbered("blockdb-relay-"));
+
+    private final AtomicLong moved = new AtomicLong();
+    private volatile Instant completeUntil = Instant.now();
+    private String target = "";
+
+    private record Decoded(Row row, SourceTransaction transaction) {}
+
+    RowMover(OutboxTable table, Backend ledger) {
+        this.table = table;
+        this.ledger = ledger;
+        this.markers = new Markers(ledger);
+        callers.allowCoreThreadTimeOut(true);
+    }
+
+    long moved() {
+        return moved.get();
+    }
+
+    /** The time of the first row that was seen waiting, or when none was. It stands still while either database hangs. */
+    Instant completeUntil() {
+        return completeUntil;
+    }
+
+    /** Returns whether more rows may be waiting. If a row fails, those before it are still moved. */
+    boolean moveSome() {
+        Instant began = Instant.now();
+        OutboxTable.Rows rows = table.read();
+        if (!rows.oldest().isEmpty()) {
+            completeUntil = decode(rows.oldest().get(0)).transaction().time();
+            requireTarget();
+            List<Row> written = new ArrayList<>();
+            try {
+                writeInGroups(rows.oldest(), written);
+            } finally {
+                remove(written);
+            }
+        }
+        if (!rows.more()) {
+            completeUntil = began;
+        }
+        return rows.more();
+    }
+
+    /** Two ledgers would each get a part of the history, for example if each instance of an application embeds its own. */
+    private void requireTarget() {
+        String found = await(callers.submit(markers::targetId));
+        if (!found.equals(target)) {
+            sync(List.of(Bookkeeping.SOURCE_KEY));
+        }
+        target = table.target(found);
+        if (!found.equals(target)) {
+            throw new LedgerException(
+                    Reason.REFUSED,
+                    "this outbox belongs to another ledger: blockdb_outbox_target has the id " + target
+                            + ", and this ledger has " + found + ". Give all relays the same directory or server."
+                            + " To go on in this ledger without the earlier history, run: DELETE FROM blockdb_outbox_target",
+                    null);
+        }
+    }
+
+    private void writeInGroups(List<Row> rows, List<Row> written) {
+        while (written.size() < rows.size()) {
+            List<Decoded> group = firstGroup(rows.subList(written.size(), rows.size()));
+            write(group, written);
+            if (ledger.mayLoseWrites()) {
+                sync(group.stream().map(each -> each.row().id()).toList());
+            }
+        }
+    }
+
+    private static List<Decoded> firstGroup(List<Row> rows) {
+        List<Decoded> group = new ArrayList<>();
+        Set<Key> keys = new HashSet<>();
+        for (Row row : rows.subList(0, Math.min(GROUP_MAX, rows.size()))) {
+            Optional<SourceTransaction> next = SourceTransaction.decode(row.content());
+            if (next.isEmpty() || !next.get().writes().stream().map(Write::key).allMatch(keys::add)) {
+                break;
+            }
+            group.add(new Decoded(row, next.get()));
+        }
+        return group.isEmpty() ? List.of(decode(rows.get(0))) : group;
+    }
+
+    private static Decoded decode(Row row) {
+        return new Decoded(
+                row,
+                SourceTransaction.decode(row.content())
+                        .orElseThrow(() -> new LedgerException(
+                                Reason.REFUSED,
+                                name(row)
+                                        + " cannot be read: it was edited, or a newer release wrote it. Correct its content, or upgrade the relay",
+                                null)));
+    }
+
+    /** Adds the rows to a list as the ledger confirms them, up to the first that fails. */
+    private void write(List<Decoded> group, List<Row> written) {
+        List<Future<?>> sent = new ArrayList<>();
+        group.forEach(
+                each -> sent.add(callers.submit(() -> markers.write(each.row().id(), each.transaction()))));
+        for (int i = 0; i < group.size(); i++) {
+            Row row = group.get(i).row();
+            try {
+                await(sent.get(i));
+            } catch (LedgerException e) {
+                // Writes that are under way may still arrive. The next attempt finds their markers.
+                sent.forEach(each -> each.cancel(false));
+                throw new LedgerException(e.reason(), name(row) + " waits: " + e.getMessage(), e);
+            }
+            written.add(row);
+        }
+    }
+
+    private void remove(List<Row> written) {
+        if (!written.isEmpty()) {
+            sync(written.stream().map(Row::id).toList());
+            table.delete(written);
+            moved.addAndGet(written.size());
+        }
+    }
+
+    private void sync(List<String> ids) {
+        await(callers.submit(() -> markers.requireSynced(ids)));
+    }
+
+    private static String name(Row row) {
+        return "the row of blockdb_outbox with seq " + row.seq() + " and id " + row.id();
+    }
+
+    private static <T> T await(Future<T> call) {
+        try {
+            return call.get();
+        } catch (ExecutionException e) {
+            throw e.getCause() instanceof RuntimeException failure ? failure : new IllegalStateException(e.getCause());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException("the relay was interrupted", e);
+        }
+    }
+
+    /** Ends the calls to the ledger, so that {@link #moveSome} fails soon. */
+    void cancel() {
+        callers.shutdownNow().forEach(waiting -> ((Future<?>) waiting).cancel(false));
+    }
+}

@@ -39,7 +39,7 @@ record Face(String name, Map<String, String> calls, Set<String> needRows) {
 
     /** Variants of other calls, and calls that concern the client itself. */
     private static final Pattern NO_OPERATION = Pattern.compile(
-            ".*async|admin|builder|client|close|constructor|rememberedcheckpoint|request(text)?|resolvetransaction|verifierkeys");
+            ".*async|admin|builder|call|client|close|constructor|rememberedcheckpoint|request(text)?|resolvetransaction|trusteddatabase|verifierkeys");
 
     Face(String name) {
         this(name, new HashMap<>(), new TreeSet<>());

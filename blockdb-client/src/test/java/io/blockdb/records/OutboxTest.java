@@ -197,6 +197,7 @@ class OutboxTest {
     /** After each of its calls, a relay either dies, or pauses while another one moves these rows and a newer one. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
+    @Tag("smoke")
     void aRelayCanDieOrBeOvertakenAtEachStep(boolean dies) throws Exception {
         AtomicInteger left = new AtomicInteger();
         for (int step = 1; left.get() <= 0; step++) {
@@ -274,6 +275,7 @@ class OutboxTest {
     }
 
     @Test
+    @Tag("smoke")
     void aRefusedRowWaitsAndIsReportedWithItsAge() throws Exception {
         database.setRule("notes", "n > 0");
         commit("a", "{\"n\":1}");

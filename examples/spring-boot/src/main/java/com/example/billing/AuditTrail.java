@@ -1,0 +1,109 @@
+package com.example.billing;
+
+import io.blockdb.records.Ledger;
+import io.blockdb.records.Outbox;
+import io.blockdb.records.Records;
+import io.blockdb.records.Relay;
+import io.blockdb.records.Writes;
+import jakarta.persistence.EntityManagerFactory;
+import jakarta.transaction.Synchronization;
+import java.math.BigDecimal;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import javax.sql.DataSource;
+import org.hibernate.SharedSessionContract;
+import org.hibernate.engine.spi.SessionFactoryImplementor;
+import org.hibernate.event.spi.EventType;
+import org.springframework.beans.factory.annotation.Value;
+import org.springframework.boot.health.contributor.Health;
+import org.springframework.boot.health.contributor.HealthIndicator;
+import org.springframework.context.annotation.Lazy;
+import org.springframework.security.core.context.SecurityContextHolder;
+import org.springframework.stereotype.Component;
+import tools.jackson.databind.json.JsonMapper;
+
+/** Records each committed change of an invoice in BlockDB, with the user who is logged in. */
+@Component
+@Lazy(false)
+public class AuditTrail implements HealthIndicator, AutoCloseable {
+    /** The fields that get a history. */
+    public record InvoiceFields(String customer, BigDecimal amount) {}
+
+    private final Map<SharedSessionContract, Writes> pending = new ConcurrentHashMap<>();
+    private final Ledger ledger;
+    private final Records<InvoiceFields> invoices;
+    private final Outbox outbox;
+    private final Relay relay;
+
+    AuditTrail(DataSource source, EntityManagerFactory jpa, @Value("${audit.directory}") String directory) {
+        JsonMapper json = new JsonMapper();
+        ledger = Ledger.open(Path.of(directory)).withUser(AuditTrail::currentUser);
+        invoices = ledger.records("invoices", json::writeValueAsBytes, in -> json.readValue(in, InvoiceFields.class));
+        outbox = Outbox.of(source, ledger);
+        ledger.createTable("invoices");
+        outbox.createTables();
+        relay = outbox.startRelay();
+
+        var events = jpa.unwrap(SessionFactoryImplementor.class).getEventListenerRegistry();
+        events.getEventListenerGroup(EventType.POST_INSERT)
+                .appendListener(e -> saved(e.getSession(), e.getEntity(), e.getId()));
+        events.getEventListenerGroup(EventType.POST_UPDATE)
+                .appendListener(e -> saved(e.getSession(), e.getEntity(), e.getId()));
+        events.getEventListenerGroup(EventType.POST_DELETE)
+                .appendListener(e -> deleted(e.getSession(), e.getEntity(), e.getId()));
+    }
+
+    public Records<InvoiceFields> invoices() {
+        return invoices;
+    }
+
+    private void saved(SharedSessionContract session, Object entity, Object id) {
+        if (entity instanceof Invoice invoice) {
+            var fields = new InvoiceFields(invoice.getCustomer(), invoice.getAmount());
+            writesOf(session).put(invoices, id.toString(), fields);
+        }
+    }
+
+    private void deleted(SharedSessionContract session, Object entity, Object id) {
+        if (entity instanceof Invoice) {
+            writesOf(session).delete(invoices, id.toString());
+        }
+    }
+
+    private static String currentUser() {
+        var login = SecurityContextHolder.getContext().getAuthentication();
+        return login == null ? null : login.getName();
+    }
+
+    /** Hibernate calls beforeCompletion after its last flush. Spring's beforeCommit would come before that flush. */
+    private Writes writesOf(SharedSessionContract session) {
+        return pending.computeIfAbsent(session, unused -> {
+            session.getTransaction().registerSynchronization(new Synchronization() {
+                @Override
+                public void beforeCompletion() {
+                    session.doWork(connection -> outbox.add(connection, pending.remove(session)));
+                }
+
+                @Override
+                public void afterCompletion(int status) {
+                    pending.remove(session);
+                }
+            });
+            return new Writes();
+        });
+    }
+
+    @Override
+    public Health health() {
+        Relay.Status status = relay.status();
+        boolean good = status.problem() == null && status.lag().toSeconds() < 60;
+        return (good ? Health.up() : Health.down()).withDetail("relay", status).build();
+    }
+
+    @Override
+    public void close() {
+        relay.close();
+        ledger.close();
+    }
+}

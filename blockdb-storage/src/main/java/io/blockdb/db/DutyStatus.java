@@ -23,6 +23,10 @@ public record DutyStatus(
         long behind,
         String unit,
         @Nullable String error) {
+    /** The error of the duty {@code retention} begins with this while it waits for {@code Retention.resume}. */
+    public static final String WAITS_FOR_ADMIN = "it waits for an admin, because holds or longer periods may be lost."
+            + " Repeat those, and run 'blockdb-cli erase --resume'";
+
     /** What a duty does now. */
     public enum State {
         /** It does not run: the options switch it off, nothing needs it, or the database is open read-only. */
@@ -69,8 +73,12 @@ public record DutyStatus(
         return state.isProblem() ? work + " " + state.complaint + (error == null ? "" : ": " + error) : null;
     }
 
-    /** The same without its error, for somebody who may not learn the names of files and tables. */
+    /**
+     * The same without its error, for somebody who may not learn the names of files and tables. Only {@link #WAITS_FOR_ADMIN}
+     * stays, because it names none.
+     */
     public DutyStatus withoutError() {
-        return new DutyStatus(name, work, state, lastSuccess, behind, unit, null);
+        boolean waits = error != null && error.startsWith(WAITS_FOR_ADMIN);
+        return new DutyStatus(name, work, state, lastSuccess, behind, unit, waits ? WAITS_FOR_ADMIN : null);
     }
 }

@@ -116,9 +116,14 @@ public final class ShardLedger {
         return writePath.breaks();
     }
 
+    /** Tells a ledger without a cluster whether its server authenticates writers. A change is a break. */
+    public void reportAuthentication(boolean isOn) {
+        breaks().watch(() -> breaks().accessOf(isOn));
+    }
+
     /**
-     * Stores a break durably, and writes its entry. It only waits for a later write while a member lacks the level, or if a write
-     * could fork the ledger of a cluster. Repeating it adds nothing.
+     * Stores a break durably, and writes its entry. It only waits for a later write while a member lacks the level, if the disk
+     * is full or does not answer, or if a write could fork the ledger of a cluster. Repeating it adds nothing.
      */
     public void record(Break added) throws IOException {
         writePath.record(added);

@@ -2,7 +2,6 @@ package io.blockdb.server.metrics;
 
 import io.blockdb.db.DutyStatus;
 import io.blockdb.db.duty.Duties;
-import io.blockdb.db.state.Breaks;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.node.NodeShards;
 import java.io.IOException;
@@ -39,22 +38,9 @@ public final class NodeDuties implements AutoCloseable {
             return problem == null || shard == null ? problem : "shard " + shard + " on " + nodeId + ": " + problem;
         }
 
-        /** As {@link DutyStatus#withoutError}, but it still names the command for which an erasure waits. */
+        /** As {@link DutyStatus#withoutError}. */
         public Located withoutError() {
-            boolean waits = String.valueOf(status.error()).startsWith(Breaks.ADVICE);
-            return new Located(
-                    nodeId,
-                    shard,
-                    !waits
-                            ? status.withoutError()
-                            : new DutyStatus(
-                                    status.name(),
-                                    status.work(),
-                                    status.state(),
-                                    status.lastSuccess(),
-                                    status.behind(),
-                                    status.unit(),
-                                    Breaks.ADVICE));
+            return new Located(nodeId, shard, status.withoutError());
         }
     }
 

@@ -10,7 +10,6 @@ import io.blockdb.db.NoDatabaseException;
 import io.blockdb.db.NotADatabaseException;
 import io.blockdb.db.OpeningCancelledException;
 import io.blockdb.db.Options;
-import io.blockdb.db.state.Breaks;
 import io.blockdb.io.LockLostException;
 import io.blockdb.server.config.FileErrorText;
 import java.io.IOException;
@@ -187,8 +186,7 @@ final class DatabaseSupervisor {
         try {
             // A database that has vanished under a running server must not become an empty one.
             BlockDb opened = BlockDb.open(directory, ledgerId.isEmpty() ? options : options.withCreateIfMissing(false));
-            Breaks breaks = opened.shard().breaks();
-            breaks.watch(() -> breaks.accessOf(authenticates));
+            opened.shard().reportAuthentication(authenticates);
             retry = false;
             publish(opened, "");
             return opened;

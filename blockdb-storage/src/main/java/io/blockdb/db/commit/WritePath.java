@@ -7,6 +7,7 @@ import io.blockdb.db.Commit;
 import io.blockdb.db.Condition;
 import io.blockdb.db.Operation;
 import io.blockdb.db.Options;
+import io.blockdb.db.OutcomeUnknownException;
 import io.blockdb.db.ReadOnlyException;
 import io.blockdb.db.RefusedException;
 import io.blockdb.db.Replication;
@@ -21,6 +22,7 @@ import io.blockdb.db.rules.StateTable;
 import io.blockdb.db.state.Breaks;
 import io.blockdb.db.state.LedgerState;
 import io.blockdb.io.Environment;
+import io.blockdb.ledger.DiskFullException;
 import io.blockdb.proof.EntryLeaf;
 import java.io.IOException;
 import java.time.Duration;
@@ -262,6 +264,8 @@ public final class WritePath {
                     throw e;
                 }
                 // The level could not be raised after all, so the break waits.
+            } catch (DiskFullException | OutcomeUnknownException e) {
+                // The break is stored and in force, and the next write tries again.
             }
         }
     }

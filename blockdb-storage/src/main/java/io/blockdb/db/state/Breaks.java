@@ -1,6 +1,7 @@
 package io.blockdb.db.state;
 
 import io.blockdb.base.LedgerPoint;
+import io.blockdb.db.DutyStatus;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.Options;
 import io.blockdb.db.format.Break;
@@ -27,9 +28,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: any thread.
  */
 public final class Breaks {
-    /** Begins {@link #whyErasureWaits}. It names nothing of the database, so anybody may read it. */
-    public static final String ADVICE =
-            "it waits for an admin, because holds or longer periods may be lost. Repeat those, and run 'blockdb-cli erase --resume'";
 
     private final LedgerState state;
     private final ReadViewFactory views;
@@ -149,7 +147,7 @@ public final class Breaks {
     public @Nullable String whyErasureWaits() throws IOException {
         return unresumed().stream()
                 .min(Comparator.comparingLong(Break::blocks))
-                .map(loss -> ADVICE + ". " + loss.sentence())
+                .map(loss -> DutyStatus.WAITS_FOR_ADMIN + ". " + loss.sentence())
                 .orElse(null);
     }
 

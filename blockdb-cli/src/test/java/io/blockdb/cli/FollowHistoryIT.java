@@ -165,7 +165,7 @@ class FollowHistoryIT extends FollowFixture {
     @Tag("previous-release")
     void aTakeoverInsideATransactionReadsItsTrigger() throws Exception {
         previous(0, "--once -t t");
-        try (Source source = new Source(new PostgresUrl(postgres.url(), "follow", "SOURCE", name -> null), null)) {
+        try (Source source = new Source(new PostgresUrl(postgres.url(), "follow", "SOURCE", name -> ""), null)) {
             assertEquals(
                     List.of(),
                     new AuthorTrigger(source)

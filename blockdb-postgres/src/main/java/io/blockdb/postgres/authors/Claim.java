@@ -4,6 +4,8 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,9 +15,8 @@ import org.jspecify.annotations.Nullable;
  * @param reference empty if it has none
  * @param kind what the user is
  * @param login the database login; empty unless the trigger has sent the message
- * @param fromTrigger whether the message has the prefix of the trigger
  */
-public record Claim(@Nullable String user, String reference, Kind kind, String login, boolean fromTrigger) {
+public record Claim(@Nullable String user, String reference, Kind kind, String login) {
 
     /** Users of different kinds are different users, even with one name. */
     public enum Kind {
@@ -30,13 +31,14 @@ public record Claim(@Nullable String user, String reference, Kind kind, String l
     /** How a record lists a user whose name cannot be read. */
     private static final String UNREADABLE = "#unreadable";
 
+    private static final Pattern OF_TRIGGER = Pattern.compile("(?s)(?:(\\w{1,63})|\"((?:[^\"]|\"\"){1,63})\") (.*)");
+
     private static final JsonFactory JSON = JsonFactory.builder()
             .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
             .build();
 
     /** Of an object that is malformed or was cut, the fields before the damage count. */
-    public static Claim of(String message, boolean fromTrigger) {
-        String login = "";
+    public static Claim ofApplication(String message) {
         Kind kind = Kind.USER;
         String user = null;
         String reference = "";
@@ -53,10 +55,9 @@ public record Claim(@Nullable String user, String reference, Kind kind, String l
                     if (field.equals("user")) {
                         user = text;
                         // U+FFFD stands for bytes that are no UTF-8, so two names could become one.
-                        boolean readable = scalar && (fromTrigger || text.indexOf(0xFFFD) < 0);
+                        boolean readable = scalar && text.indexOf(0xFFFD) < 0;
                         kind = readable || value == JsonToken.VALUE_NULL ? Kind.USER : Kind.UNREADABLE;
-                    } else if (fromTrigger && field.equals("login")) {
-                        login = text;
+
                     } else if (field.equals("reference")) {
                         reference = text;
                     }
@@ -65,12 +66,22 @@ public record Claim(@Nullable String user, String reference, Kind kind, String l
                 kind = user == null || user.isEmpty() ? Kind.UNREADABLE : kind;
             }
         }
-        if (kind == Kind.UNREADABLE) {
-            return new Claim(UNREADABLE, reference, kind, login, fromTrigger);
+        return new Claim(kind == Kind.UNREADABLE ? UNREADABLE : user, reference, kind, "");
+    }
+
+    /** The message has the login as an identifier of SQL, a space, and the user if there is one. Only a false one has another form. */
+    public static Claim ofTrigger(String message) {
+        Matcher parts = OF_TRIGGER.matcher(message);
+        if (!parts.matches()) {
+            return new Claim(UNREADABLE, "", Kind.UNREADABLE, UNREADABLE);
         }
-        return fromTrigger && (user == null || user.isEmpty())
-                ? new Claim(login, reference, Kind.LOGIN, login, fromTrigger)
-                : new Claim(user, reference, kind, login, fromTrigger);
+        String login = parts.group(1) != null ? parts.group(1) : parts.group(2).replace("\"\"", "\"");
+        String user = parts.group(3);
+        return user.isEmpty() ? new Claim(login, "", Kind.LOGIN, login) : new Claim(user, "", Kind.USER, login);
+    }
+
+    boolean fromTrigger() {
+        return !login.isEmpty();
     }
 
     /** The user, apart from the rest of the message. */

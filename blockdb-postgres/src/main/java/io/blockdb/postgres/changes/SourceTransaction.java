@@ -3,7 +3,6 @@ package io.blockdb.postgres.changes;
 import io.blockdb.base.Author;
 import io.blockdb.base.TableName;
 import io.blockdb.base.TimeText;
-import io.blockdb.postgres.authors.Claim;
 import io.blockdb.postgres.authors.PartClaims;
 import io.blockdb.postgres.authors.TransactionAuthor;
 import io.blockdb.postgres.records.Doubt;
@@ -92,7 +91,7 @@ final class SourceTransaction {
     /** Takes each message of the transaction before any of them is applied. */
     void preview(LogMessage message) {
         if (message instanceof LogMessage.Context context) {
-            authors.add(Claim.of(context.text(), context.fromTrigger()));
+            authors.add(context.claim());
         } else if (message instanceof LogMessage.Change || message instanceof LogMessage.Truncate) {
             authors.addChange();
         }
@@ -109,7 +108,7 @@ final class SourceTransaction {
         if (!effect.hasWeightLeft(claims.weight())) {
             endPart(changes);
         }
-        claims.name(Claim.of(context.text(), context.fromTrigger()));
+        claims.name(context.claim());
         // Release 0.4.0 kept only the last message of a part. So a resumed transaction repeats those of its earlier
         // parts.
         if (!context.fromTrigger()

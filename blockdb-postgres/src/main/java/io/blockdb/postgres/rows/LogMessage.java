@@ -2,6 +2,7 @@ package io.blockdb.postgres.rows;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.blockdb.postgres.authors.Claim;
 import io.blockdb.postgres.source.AuthorTrigger;
 import io.blockdb.postgres.sql.SqlSession;
 import java.io.DataInput;
@@ -54,7 +55,12 @@ public sealed interface LogMessage {
     record Truncate(List<Long> relations) implements LogMessage {}
 
     /** What the application or the {@link AuthorTrigger} says about a transaction. */
-    record Context(String text, boolean fromTrigger) implements LogMessage {}
+    record Context(String text, boolean fromTrigger) implements LogMessage {
+
+        public Claim claim() {
+            return fromTrigger ? Claim.ofTrigger(text) : Claim.ofApplication(text);
+        }
+    }
 
     /** A message for BlockDB that the application has sent as not transactional. The log does not say which transaction it means. */
     record NonTransactional() implements LogMessage {}

@@ -29,12 +29,15 @@ public record AuthorTrigger(Source source) {
      * It runs with its owner's rights, so every name has its schema, and there is no operator. It asks for its right, because an
      * EXCEPTION block would take a subtransaction for each statement. 3577 is the fixed id of pg_logical_emit_message, whose signature
      * differs between versions.
+     *
+     * <p>PostgreSQL prepares each expression again for each table and transaction. So the message is no JSON, and the result is NEW,
+     * which is null here and needs no expression.
      */
     private static final String BODY = "DECLARE sent pg_catalog.pg_lsn; BEGIN"
             + " IF pg_catalog.has_function_privilege(3577::pg_catalog.oid, 'EXECUTE') THEN"
-            + " sent := pg_catalog.pg_logical_emit_message(true, '" + PREFIX + "', pg_catalog.json_build_object("
-            + "'login', SESSION_USER, 'user', pg_catalog.current_setting('blockdb.user', true))::pg_catalog.text);"
-            + " END IF; RETURN NULL; END";
+            + " sent := pg_catalog.pg_logical_emit_message(true, '" + PREFIX + "', pg_catalog.format("
+            + "'%I %s', SESSION_USER, pg_catalog.current_setting('blockdb.user', true)));"
+            + " END IF; RETURN NEW; END";
 
     /** The application's statements queue behind one that waits for a table. */
     private static final int LOCK_MILLIS = 100;

@@ -8,10 +8,16 @@ import org.junit.jupiter.api.Test;
 
 class TransactionAuthorTest {
 
+    private static final String TRIGGER = "trigger: ";
+
     private static String author(String mark, String... messages) {
         TransactionAuthor author = new TransactionAuthor(Pattern.compile("marked"));
         for (String message : messages) {
-            author.add(Claim.of(message.replace('\'', '"'), message.startsWith("{'login'")));
+            String text = message.replace('\'', '"');
+            author.add(
+                    text.startsWith(TRIGGER)
+                            ? Claim.ofTrigger(text.substring(TRIGGER.length()))
+                            : Claim.ofApplication(text));
         }
         return author.withMark(mark).toString();
     }
@@ -51,6 +57,7 @@ class TransactionAuthorTest {
 
     @Test
     void anyNameGivesAnAuthor() {
+        assertEquals("/Eve\" %23EXT#database login", author("", TRIGGER + "'Eve'' #EXT' "));
         assertEquals("/a%2Fb", author("", "{'user':'a/b'}"));
         assertEquals("/several%20users", author("", "{'user':'several users'}"));
         assertEquals("/%23unreadable", author("", "{'user':'#unreadable'}"));
@@ -58,19 +65,20 @@ class TransactionAuthorTest {
 
     @Test
     void theMessageWinsOverTheSettingAndTheSettingOverTheLogin() {
-        String login = "{'login':'app','user':''}";
-        String setting = "{'login':'app','user':'bob'}";
+        String login = TRIGGER + "app ";
+        String setting = TRIGGER + "app bob";
         assertEquals("/ann", author("", login, "{'user':'ann'}", setting));
         assertEquals("/bob#T-1", author("", "{'user':null,'reference':'T-1'}", setting));
         assertEquals("/app#database login | also T-1 | marked", author("marked", "{'reference':'T-1'}", login));
         assertEquals("/app#database login", author("", "{'user':", login));
-        assertEquals("/several users", author("", login, "{'login':'app','user':'app'}"));
+        assertEquals("/several users", author("", login, TRIGGER + "app app"));
+        assertEquals("/several users", author("", login, TRIGGER));
     }
 
     @Test
     void noUserOfTheApplicationPassesForALogin() {
         assertEquals("/ann", author("", "{'user':'ann','reference':'database login'}"));
         assertEquals("/ann", author("", "{'user':'ann','reference':'database login | also T-1'}"));
-        assertEquals("", author("", "{'user':null,'login':'ann'}"));
+        assertEquals("/b\" c", author("", TRIGGER + "'A' b' c"));
     }
 }

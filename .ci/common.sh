@@ -96,6 +96,7 @@ install_programs() {
         /usr/bin/go:golang-go /usr/share/gocode/src/golang.org/x/mod/go.mod:golang-golang-x-mod-dev \
         pkcs11-tool:opensc softhsm2-util:softhsm2 /usr/share/doc/postgresql/copyright:postgresql \
         gcc:gcc /usr/include/pthread.h:libc6-dev /usr/sbin/pgbouncer:pgbouncer /usr/sbin/mariadbd:mariadb-server-core \
+        /usr/share/doc/python3-django/copyright:python3-django /usr/share/doc/python3-psycopg2/copyright:python3-psycopg2 \
         sha256sum:coreutils shellcheck:shellcheck sqlite3:sqlite3 /usr/sbin/syslog-ng:syslog-ng-mod-http &
     local debian=$!
     micromamba create -q -y -p "$work/programs" -f .ci/environment.yml

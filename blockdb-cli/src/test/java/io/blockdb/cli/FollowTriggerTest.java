@@ -266,7 +266,7 @@ class FollowTriggerTest extends FollowFixture {
 
     @Test
     void theRecipeForDjangoLeaksNoUser() throws Exception {
-        String python = Program.PYTHON.require();
+        String python = Program.PYTHON_WITH_DJANGO.require();
         says(0, "Recorded", follow("--once --authors -t t"));
         try (PgBouncerProcess pool = new PgBouncerProcess(postgres, temp, "pool_mode = transaction")) {
             Launched.Outcome outcome = Launched.run(Launched.prepare(

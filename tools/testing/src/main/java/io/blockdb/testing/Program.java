@@ -71,6 +71,8 @@ public enum Program {
             return "Put a Python with the packages of clients/python/environment.yml on the PATH";
         }
     },
+    /** A Python that has Django and its driver for PostgreSQL. */
+    PYTHON_WITH_DJANGO("python3-django python3-psycopg2", List.of("python3"), "-c", "import django, psycopg2"),
     REDIS_SERVER("redis-server", List.of("redis-server"), "--version"),
     /** The one of util-linux. That of BSD has other options. */
     SCRIPT("bsdutils", List.of("script"), "--version"),

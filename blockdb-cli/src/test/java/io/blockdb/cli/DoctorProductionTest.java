@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.server.Server;
 import io.blockdb.server.config.ServerConfig;
+import io.blockdb.testing.Await;
 import io.blockdb.testing.Ports;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -60,6 +61,8 @@ class DoctorProductionTest {
 
             cli.set("BLOCKDB_TOKEN_FILE", temp + "/books/keep/admin.token");
             assertLinesMatch(List.of(plain), lacks(doctor(cli, "https", server)));
+            Await.await(
+                    () -> doctor(cli, "https", server).out(), report -> report.contains("verification,ok,\"1 round"));
         }
     }
 

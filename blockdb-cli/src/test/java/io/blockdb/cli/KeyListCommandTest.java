@@ -78,7 +78,9 @@ final class KeyListCommandTest {
         assertEquals(0, cli.run("key", "rotate").exit());
         List<String> command = new ArrayList<>(List.of("key", "list"));
         command.addAll(List.of(options));
-        return file("list", cli.run(command.toArray(String[]::new)).done());
+        CliHarness.Result listed = cli.run(command.toArray(String[]::new));
+        assertEquals(0, listed.exit(), listed::err);
+        return file("list", listed.out());
     }
 
     private String proofFor(String file, String list) throws IOException {
@@ -213,7 +215,7 @@ final class KeyListCommandTest {
         String stolen = file(
                 "stolen",
                 cli.run("key", "list", "--stolen", oldId.toUpperCase(Locale.ROOT), "--checkpoint", common)
-                        .done());
+                        .out());
         String fork = file("fork", forkedCheckpoint());
         assertSays(3, "use a newer copy", thief.run("verify", "--verifier-key", list, "--checkpoint", fork));
         for (int i = 0; i < 6; i++) {

@@ -14,6 +14,7 @@ import io.blockdb.db.open.DatabaseOpener;
 import io.blockdb.db.results.ErasurePage;
 import io.blockdb.db.state.ReadView;
 import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.CheckpointVerifier.KeyEnd;
 import io.blockdb.proof.ConsistencyProof;
 import io.blockdb.proof.Receipt;
 import java.io.IOException;
@@ -21,6 +22,7 @@ import java.io.OutputStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -671,6 +673,22 @@ public final class BlockDb implements AutoCloseable {
     /** All signing keys of this ledger, active and retired, oldest first. */
     public List<LedgerKey> keys() throws IOException {
         return ifOpen().signing.keys();
+    }
+
+    /** Where each stolen one of the {@link #keys} ends, by its id. Such a key never signs again, also after a restore. */
+    public Map<String, KeyEnd> stolenKeys() throws IOException {
+        return ifOpen().thefts.ends(keys());
+    }
+
+    /**
+     * Records that a retired key was stolen. Nothing undoes that, but another report can give the key an earlier end.
+     *
+     * @param kept a checkpoint from before the theft, where the key ends; with null it ends at its retirement
+     * @return whether the ledger has the entry. If not, it waits on disk and counts already
+     * @throws IllegalArgumentException if there is no such retired key, or the ledger does not continue the checkpoint
+     */
+    public boolean reportStolenKey(String keyId, @Nullable Checkpoint kept, String author) throws IOException {
+        return ifOpen().reportStolenKey(keyId, kept, author);
     }
 
     /** As {@link #rotateKey(String)}, without an author. */

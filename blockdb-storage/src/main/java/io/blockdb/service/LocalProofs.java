@@ -4,12 +4,14 @@ import io.blockdb.db.BlockDb;
 import io.blockdb.db.LedgerKey;
 import io.blockdb.db.ProvedTables;
 import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.CheckpointVerifier.KeyEnd;
 import io.blockdb.proof.ConsistencyProof;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.StateProof;
 import io.blockdb.proof.StateQuestion;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,6 +44,11 @@ public record LocalProofs(BlockDb db, boolean signsFirst) implements Proofs {
     @Override
     public List<LedgerKey> keys() throws IOException {
         return db.keys();
+    }
+
+    @Override
+    public Map<String, KeyEnd> stolenKeys() throws IOException {
+        return db.stolenKeys();
     }
 
     @Override

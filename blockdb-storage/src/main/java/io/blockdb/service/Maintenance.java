@@ -6,6 +6,7 @@ import io.blockdb.db.BackupReport;
 import io.blockdb.db.CopyProgress;
 import io.blockdb.db.KeyRotation;
 import io.blockdb.db.RevisionScope;
+import io.blockdb.proof.Checkpoint;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -49,6 +50,9 @@ public interface Maintenance {
      * @param author who changes it; a server records its caller instead
      */
     KeyRotation changeKey(KeyChange change, String author) throws IOException;
+
+    /** As {@code BlockDb.reportStolenKey}. A server records its caller as the author. */
+    boolean reportStolenKey(String keyId, @Nullable Checkpoint kept) throws IOException;
 
     /** Copies the database to a directory of its own machine. A server takes only a name in its {@code backup_dir}. */
     BackupReport backup(Path directory, BackupOptions how, CopyProgress progress) throws IOException;

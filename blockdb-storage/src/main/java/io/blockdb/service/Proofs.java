@@ -2,12 +2,14 @@ package io.blockdb.service;
 
 import io.blockdb.db.LedgerKey;
 import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.CheckpointVerifier.KeyEnd;
 import io.blockdb.proof.ConsistencyProof;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.StateProof;
 import io.blockdb.proof.StateQuestion;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,4 +40,7 @@ public interface Proofs {
 
     /** The keys that sign, or signed, for this ledger, oldest first. */
     List<LedgerKey> keys() throws IOException;
+
+    /** As {@code BlockDb.stolenKeys}. A server of release 0.4.0 knows none. */
+    Map<String, KeyEnd> stolenKeys() throws IOException;
 }

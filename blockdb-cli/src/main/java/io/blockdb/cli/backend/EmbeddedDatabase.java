@@ -276,6 +276,11 @@ public final class EmbeddedDatabase implements Database, Maintenance, Replica {
     }
 
     @Override
+    public boolean reportStolenKey(String keyId, @Nullable Checkpoint kept) throws IOException {
+        return db.reportStolenKey(keyId, kept, "");
+    }
+
+    @Override
     public KeyRotation changeKey(KeyChange change, String author) throws IOException {
         return change.apply(db, author);
     }

@@ -37,7 +37,7 @@ public final class ShardDirectories {
                 .toList();
     }
 
-    Path directory(int shard) {
+    public Path directory(int shard) {
         return shard == 0 ? root : root.resolve("shards").resolve(Integer.toString(shard));
     }
 

@@ -10,6 +10,7 @@ import io.blockdb.proof.CheckpointVerifier.KeyEnd;
 import io.blockdb.proof.CheckpointVerifier.RetiredKeyPolicy;
 import io.blockdb.proof.Keyring;
 import io.blockdb.proof.ProofException;
+import io.blockdb.proof.keys.KeyList;
 import io.blockdb.text.CountFormat;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
@@ -69,6 +70,12 @@ final class BackupKeys {
     /** What the signatures of a ledger leave unproved, in the words of {@code check}. */
     List<String> unproved(RestoreReport report) {
         return unproved.contains(report.ledgerId()) ? List.of("retired-key") : List.of();
+    }
+
+    /** The key list, or null if the keys are plain. */
+    @Nullable
+    KeyList list() {
+        return TrustedKeys.list("--key", signers);
     }
 
     boolean hasSigners() {

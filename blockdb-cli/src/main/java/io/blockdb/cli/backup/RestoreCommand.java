@@ -1,6 +1,7 @@
 package io.blockdb.cli.backup;
 
 import io.blockdb.base.TimeText;
+import io.blockdb.cli.backend.ShardDirectories;
 import io.blockdb.cli.options.AtOption;
 import io.blockdb.cli.options.SentenceCommand;
 import io.blockdb.cli.output.Column;
@@ -18,6 +19,8 @@ import io.blockdb.db.RestoreReport;
 import io.blockdb.db.RestoreRequest;
 import io.blockdb.db.RestoreResult;
 import io.blockdb.proof.CheckpointVerifier;
+import io.blockdb.proof.keys.KeyList;
+import io.blockdb.service.SavedThefts;
 import io.blockdb.text.CountFormat;
 import io.blockdb.text.Sizes;
 import io.blockdb.text.Text;
@@ -163,7 +166,22 @@ public final class RestoreCommand extends SentenceCommand {
         if (detached) {
             MemberFiles.detach(directory);
         }
+        recordThefts(directory);
         return ExitCode.DONE;
+    }
+
+    /** The key list may be newer than the backup. */
+    private void recordThefts(Path directory) throws IOException {
+        KeyList list = keys.list();
+        if (list == null) {
+            return;
+        }
+        ShardDirectories shards = new ShardDirectories(directory, root().options());
+        for (int shard : shards.held()) {
+            for (String id : SavedThefts.of(list).loadInto(shards.directory(shard))) {
+                messages().note("the theft of key " + id + " is recorded again, from the key list");
+            }
+        }
     }
 
     private static CopyProgress progress(ProgressBar bar) {

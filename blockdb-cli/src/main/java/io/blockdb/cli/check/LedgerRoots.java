@@ -19,6 +19,7 @@ import io.blockdb.db.DiffQuery;
 import io.blockdb.db.LedgerKey;
 import io.blockdb.db.RecordChange;
 import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.CheckpointVerifier.KeyEnd;
 import io.blockdb.proof.ConsistencyProof;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.MerkleTree;
@@ -32,6 +33,7 @@ import io.blockdb.service.Moment;
 import io.blockdb.text.CountFormat;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -82,6 +84,16 @@ public final class LedgerRoots {
         }
         try (BlockDb db = open(shardOf(ledger))) {
             return db.keys();
+        }
+    }
+
+    /** Where each key of a ledger ends that is recorded as stolen, by its id. */
+    public Map<String, KeyEnd> stolenKeys(LedgerId ledger) throws IOException {
+        if (server != null) {
+            return server.execute(calls(ledger).stolenKeys());
+        }
+        try (BlockDb db = open(shardOf(ledger))) {
+            return db.stolenKeys();
         }
     }
 

@@ -11,6 +11,7 @@ import io.blockdb.cli.output.MountQuestion;
 import io.blockdb.db.Clocks;
 import io.blockdb.db.IndexBehindException;
 import io.blockdb.db.NoDatabaseException;
+import io.blockdb.db.Scrub;
 import io.blockdb.db.Stats;
 import io.blockdb.text.CountFormat;
 import java.io.IOException;
@@ -150,6 +151,16 @@ final class DatabaseFindings {
         if (stats.blocks() > 0) {
             findings.addAll(ClockFindings.of(Clocks.now(stats.headTimestamp())));
         }
-        add("last verification", "not recorded; run 'verify' to do it now");
+        findings.add(lastVerification(stats.scrub()));
+    }
+
+    private static Finding lastVerification(Scrub scrub) {
+        String name = "last verification";
+        if (scrub.rounds() == 0) {
+            return Finding.ok(SECTION, name, "not recorded; run 'verify' to do it now");
+        }
+        return scrub.failures().isEmpty() && scrub.problem() == null
+                ? Finding.ok(SECTION, name, StatsText.scrub(scrub))
+                : Finding.problem(SECTION, name, StatsText.scrub(scrub), "run 'verify'");
     }
 }

@@ -155,7 +155,7 @@ final class StatsText {
     }
 
     /** The result of verifying in the background. */
-    private static String scrub(Scrub scrub) {
+    static String scrub(Scrub scrub) {
         String last =
                 CountFormat.format(scrub.rounds(), "round") + ", the last ended " + TableRows.time(scrub.finishedAt());
         if (scrub.problem() != null) {

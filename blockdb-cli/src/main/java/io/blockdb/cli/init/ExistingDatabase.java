@@ -5,12 +5,14 @@ import io.blockdb.db.BlockDb;
 import io.blockdb.db.LedgerKey;
 import io.blockdb.db.MemberFiles;
 import io.blockdb.db.Options;
+import io.blockdb.proof.CheckpointVerifier.KeyEnd;
 import io.blockdb.service.SavedKeys;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 
 /**
  * The database that {@code --database} names. {@code init} only reads it, and links to it. So no failure of {@code init} can
@@ -18,11 +20,18 @@ import java.util.List;
  *
  * @param directory an absolute path without links
  * @param keys all keys of its ledger
+ * @param stolen the ends of the stolen ones, by their ids
  * @param privateKeys those that are in the directory
  * @param admin the name of the admin whose token belongs in {@code keep}
  * @param hasAdmin whether that admin exists already
  */
-record ExistingDatabase(Path directory, List<LedgerKey> keys, SavedKeys privateKeys, String admin, boolean hasAdmin) {
+record ExistingDatabase(
+        Path directory,
+        List<LedgerKey> keys,
+        Map<String, KeyEnd> stolen,
+        SavedKeys privateKeys,
+        String admin,
+        boolean hasAdmin) {
     /** @throws UsageException unless a single server can write to the database */
     static ExistingDatabase read(Path given) throws IOException {
         try (BlockDb db = BlockDb.open(given, Options.defaults().withReadOnly(true))) {
@@ -36,7 +45,8 @@ record ExistingDatabase(Path directory, List<LedgerKey> keys, SavedKeys privateK
                 namesake = db.principals().named(admin);
             }
             List<LedgerKey> keys = db.keys();
-            return new ExistingDatabase(directory, keys, SavedKeys.inLedger(directory, keys), admin, namesake != null);
+            return new ExistingDatabase(
+                    directory, keys, db.stolenKeys(), SavedKeys.inLedger(directory, keys), admin, namesake != null);
         }
     }
 

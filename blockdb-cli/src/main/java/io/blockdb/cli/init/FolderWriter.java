@@ -14,7 +14,9 @@ import io.blockdb.db.BackupEncryption;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.LedgerKey;
 import io.blockdb.db.Options;
+import io.blockdb.proof.CheckpointVerifier.KeyEnd;
 import io.blockdb.service.SavedKeys;
+import io.blockdb.service.SavedThefts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -113,7 +115,10 @@ final class FolderWriter {
     private LedgerId link(Plan.Server first, ExistingDatabase existing) throws IOException {
         Files.createSymbolicLink(plan.folder(top, first).resolve(Layout.DATA), existing.directory());
         for (LedgerKey key : existing.keys()) {
-            if (existing.privateKeys().has(key)) {
+            KeyEnd stolen = existing.stolen().get(key.key().keyId());
+            if (stolen != null) {
+                SavedThefts.saveTo(keep.resolve(Layout.SIGNING_KEYS), key.key(), stolen);
+            } else if (existing.privateKeys().has(key)) {
                 existing.privateKeys().saveTo(keep.resolve(Layout.SIGNING_KEYS), key);
             }
         }

@@ -13,6 +13,8 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -34,7 +36,7 @@ import picocli.CommandLine.Mixin;
             "takes these keys as --key, on separate lines or joined by commas. --output table shows which keys",
             "still sign, and their fingerprints. With shards, it prints the keys of all ledgers in their order.",
             "If a member of a cluster has several keys, the keys of each member form a paragraph, so that",
-            "--threshold counts the member once.",
+            "--threshold counts the member once. Stolen keys show only with --output.",
             "",
             "Examples:",
             "  blockdb-cli key",
@@ -50,7 +52,8 @@ public final class KeyCommand extends RecordsCommand {
             Column.number("height", "ADDED"),
             Column.number("retired_at_height", "RETIRED"),
             Column.text("vkey", "VERIFIER KEY"),
-            Column.text("fingerprint", "FINGERPRINT"));
+            Column.text("fingerprint", "FINGERPRINT"),
+            Column.flag("stolen", "STOLEN"));
 
     @Mixin
     private LedgerOption ledger;
@@ -65,11 +68,21 @@ public final class KeyCommand extends RecordsCommand {
     public Integer call() throws IOException {
         OutputFormat format = format();
         List<LedgerKey> keys = new ArrayList<>();
+        Set<String> stolen = new TreeSet<>();
         for (DatabaseProvider source : ledger.all(database())) {
             keys.addAll(source.reading(db -> db.proofs().keys()));
+            stolen.addAll(source.reading(db -> db.proofs().stolenKeys()).keySet());
         }
         if (format == OutputFormat.RAW) {
-            print(keys);
+            // A plain key has no end, so its reader would believe the thief.
+            print(keys.stream()
+                    .filter(key -> !stolen.contains(key.key().keyId()))
+                    .toList());
+            for (String id : stolen) {
+                messages()
+                        .note("key " + id
+                                + " was stolen, and is left out. To check what it signed before, use 'key list'");
+            }
             return ExitCode.DONE;
         }
         try (Rows rows = Rows.of(format, session(), COLUMNS)) {
@@ -81,7 +94,8 @@ public final class KeyCommand extends RecordsCommand {
                         key.height(),
                         key.active() ? null : key.retiredAtHeight(),
                         key.key().toString(),
-                        Evidence.fingerprint(key.key()));
+                        Evidence.fingerprint(key.key()),
+                        stolen.contains(key.key().keyId()));
             }
         }
         return ExitCode.DONE;

@@ -6,6 +6,7 @@ import io.blockdb.base.LedgerId;
 import io.blockdb.cli.check.LedgerRoots;
 import io.blockdb.cli.check.ProofFile;
 import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.output.ErrorReport;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.db.LedgerKey;
 import io.blockdb.proof.Checkpoint;
@@ -13,14 +14,19 @@ import io.blockdb.proof.CheckpointVerifier.KeyEnd;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.SavedText;
 import io.blockdb.proof.keys.KeyList;
+import io.blockdb.service.ErrorCode;
+import io.blockdb.service.StoreException;
 import io.blockdb.text.Text;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -35,7 +41,8 @@ import picocli.CommandLine.Option;
             "wherever a file of keys does, but programs of release 0.3.0 cannot read it. A retired key counts",
             "only up to the block that has retired it. A stolen key also needs a consistency proof.",
             "",
-            "The database does not record a theft, so give --stolen for every later list as well.",
+            "With -d or as an admin, --stolen also records the theft for good, and every later list has it.",
+            "Others get the list with a note.",
             "",
             "Examples:",
             "  blockdb-cli key list > blockdb.keys",
@@ -62,18 +69,58 @@ public final class KeyListCommand extends BaseCommand {
         Map<LedgerId, Checkpoint> kept = kept();
         LedgerRoots database = new LedgerRoots(root(), database());
         List<LedgerKey> keys = new ArrayList<>();
+        Map<String, KeyEnd> recorded = new HashMap<>();
         for (LedgerId ledger : database.ledgers()) {
             keys.addAll(database.keys(ledger));
+            recorded.putAll(database.stolenKeys(ledger));
         }
-        checkOptions(keys, kept);
+        checkOptions(keys, kept, recorded.keySet());
         List<KeyList.Key> lines = new ArrayList<>();
+        List<LedgerKey> unrecorded = new ArrayList<>();
         for (LedgerKey key : keys) {
-            lines.add(new KeyList.Key(name(key.node()), key.key(), end(database, key, kept.get(ledgerOf(key)))));
+            KeyEnd known = recorded.get(key.key().keyId());
+            KeyEnd end = known != null && !isStolen(key) ? known : end(database, key, kept.get(ledgerOf(key)));
+            if (known != null && end != null && known.size() <= end.size()) {
+                end = known;
+            } else if (isStolen(key)) {
+                unrecorded.add(key);
+            }
+            lines.add(new KeyList.Key(name(key.node()), key.key(), end));
         }
-        for (String line : new KeyList(lines).toString().lines().toList()) {
+        KeyList list = new KeyList(lines);
+        for (LedgerKey key : unrecorded) {
+            messages().note("the theft of key " + key.key().keyId() + " is " + record(key, kept.get(ledgerOf(key))));
+        }
+        for (String line : list.toString().lines().toList()) {
             out().line(line);
         }
         return ExitCode.DONE;
+    }
+
+    /** Tries to record a theft, and says how that has ended. Verifiers need the list at once, so a failure is no error. */
+    private String record(LedgerKey key, @Nullable Checkpoint kept) throws IOException {
+        Path directory = database().directory();
+        if (directory != null && Files.exists(directory.resolve("BACKUP"))) {
+            return notRecorded(directory + " is a backup");
+        }
+        try {
+            boolean written = LedgerOption.withId(database(), ledgerOf(key))
+                    .signing(db -> db.maintenance().reportStolenKey(key.key().keyId(), kept));
+            return "recorded. Run 'key save' now, so that it also survives the restore of an older backup"
+                    + (written
+                            ? ""
+                            : ". Its entry waits for a later write, and members of release 0.4.0 do not list it");
+        } catch (IOException | StoreException e) {
+            return notRecorded(
+                    root().remote() && ErrorCode.of(e) == ErrorCode.NOT_FOUND
+                            ? "the server runs a release that records no thefts: upgrade it"
+                            : ErrorReport.text(e));
+        }
+    }
+
+    private static String notRecorded(String cause) {
+        return "only in this list, and not recorded (" + cause
+                + "). Later lists lack it until an admin repeats this command," + " with --url if a server runs";
     }
 
     private Map<LedgerId, Checkpoint> kept() throws IOException {
@@ -95,7 +142,7 @@ public final class KeyListCommand extends BaseCommand {
         return kept;
     }
 
-    private void checkOptions(List<LedgerKey> keys, Map<LedgerId, Checkpoint> kept) {
+    private void checkOptions(List<LedgerKey> keys, Map<LedgerId, Checkpoint> kept, Set<String> recorded) {
         for (String id : stolen) {
             if (keys.stream().noneMatch(key -> key.key().keyId().equals(id))) {
                 throw new UsageException("--stolen: the database has no key with the id '" + Text.printable(id)
@@ -104,8 +151,9 @@ public final class KeyListCommand extends BaseCommand {
         }
         for (LedgerKey key : keys) {
             if (isStolen(key) && key.active()) {
+                String cure = recorded.contains(key.key().keyId()) ? "key rotate --lost" : "key rotate";
                 throw new UsageException("--stolen: key " + key.key().keyId() + " of " + Text.printable(key.node())
-                        + " is not retired yet. Run 'blockdb-cli key rotate' there first");
+                        + " is not retired yet. Run 'blockdb-cli " + cure + "' there first");
             }
         }
         for (LedgerId ledger : kept.keySet()) {
@@ -114,7 +162,10 @@ public final class KeyListCommand extends BaseCommand {
             }
         }
         for (LedgerKey key : keys) {
-            if (isStolen(key) && !kept.isEmpty() && !kept.containsKey(ledgerOf(key))) {
+            if (isStolen(key)
+                    && !recorded.contains(key.key().keyId())
+                    && !kept.isEmpty()
+                    && !kept.containsKey(ledgerOf(key))) {
                 messages()
                         .warning("key " + key.key().keyId() + " ends only at its retirement, because no --checkpoint"
                                 + " belongs to its ledger, " + ledgerOf(key));

@@ -5,6 +5,7 @@ import io.blockdb.cli.options.BaseCommand;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.db.LedgerKey;
 import io.blockdb.service.SavedKeys;
+import io.blockdb.service.SavedThefts;
 import io.blockdb.text.Text;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
@@ -31,6 +32,9 @@ import picocli.CommandLine.Parameters;
             "as the user of the server, which may keep running. Never load the keys into a trial restore: it would",
             "sign a second history.",
             "",
+            "A stolen key is refused. If the folder names a theft that a restored database lacks, that is recorded",
+            "again. Only for this must the server be stopped.",
+            "",
             "Examples:",
             "  blockdb-cli -d books key load saved-keys",
             "  blockdb-cli -d node1 key load keys-of-node1 keys-of-node2 --member node1"
@@ -51,6 +55,8 @@ final class KeyLoadCommand extends BaseCommand {
     public Integer call() throws IOException {
         root().requireDirectory("key load", "run it with -d on the server's machine");
         SavedKeys saved = SavedKeys.read(places);
+        SavedThefts thefts = SavedThefts.read(places);
+        List<Path> directories = new ArrayList<>();
         Map<Path, List<LedgerKey>> chosen = new LinkedHashMap<>();
         Set<String> names = new TreeSet<>();
         Set<String> others = new TreeSet<>();
@@ -58,7 +64,8 @@ final class KeyLoadCommand extends BaseCommand {
         List<String> refusals = new ArrayList<>();
         for (DatabaseProvider ledger : LedgerOption.each(database())) {
             Path directory = Objects.requireNonNull(ledger.directory());
-            List<LedgerKey> keys = ledger.reading(db -> db.proofs().keys());
+            directories.add(directory);
+            List<LedgerKey> keys = withoutStolen(ledger, saved, thefts, notes);
             List<LedgerKey> usable =
                     keys.stream().filter(key -> key.active() && saved.has(key)).toList();
             usable.forEach(key -> names.add(key.node()));
@@ -88,18 +95,25 @@ final class KeyLoadCommand extends BaseCommand {
                 notes.add("the saved keys of " + directory + " are retired, and sign no more");
             }
         }
+        if (member != null && !chosen.isEmpty() && !names.contains(member)) {
+            throw new UsageException("--member: expected one of " + Text.printable(names.toString()) + ", found '"
+                    + Text.printable(member) + "'");
+        }
+        // The thefts count also if no key is left to load.
+        for (Path directory : directories) {
+            for (String id : thefts.loadInto(directory)) {
+                messages().note("the theft of key " + id + " is recorded again in " + directory);
+            }
+        }
         if (chosen.isEmpty() && !refusals.isEmpty()) {
             throw new UsageException("nothing was loaded: " + refusals.get(0));
         }
         refusals.forEach(refusal -> notes.add("a shard is left as it is: " + refusal));
         notes.forEach(messages()::note);
         if (chosen.isEmpty()) {
-            throw new IOException("nothing was loaded: no file in " + places + " has an active key of this database."
-                    + " 'key --output table' shows the ids of the active keys");
-        }
-        if (member != null && !names.contains(member)) {
-            throw new UsageException("--member: expected one of " + Text.printable(names.toString()) + ", found '"
-                    + Text.printable(member) + "'");
+            throw new IOException(
+                    "nothing was loaded: no file in " + places + " has an active key of this database that may sign."
+                            + " 'key --output table' shows the ids of the active keys");
         }
         for (Map.Entry<Path, List<LedgerKey>> ledger : chosen.entrySet()) {
             for (LedgerKey key : ledger.getValue()) {
@@ -113,6 +127,22 @@ final class KeyLoadCommand extends BaseCommand {
                             + ", run 'key save' there, and hand out the new output of 'key list'");
         }
         return ExitCode.DONE;
+    }
+
+    /** The keys of a ledger, except those that it or the saved files know as stolen. */
+    private static List<LedgerKey> withoutStolen(
+            DatabaseProvider ledger, SavedKeys saved, SavedThefts thefts, List<String> notes) throws IOException {
+        Set<String> recorded = ledger.reading(db -> db.proofs().stolenKeys()).keySet();
+        List<LedgerKey> keys = new ArrayList<>();
+        for (LedgerKey key : ledger.reading(db -> db.proofs().keys())) {
+            String id = key.key().keyId();
+            if (!recorded.contains(id) && !thefts.has(key.key())) {
+                keys.add(key);
+            } else if (key.active() || saved.has(key)) {
+                notes.add("key " + id + " was stolen, so it is not loaded, and counts as lost for good");
+            }
+        }
+        return keys;
     }
 
     /** Why a directory with some active keys must not get those of a member; empty if it may. */

@@ -97,10 +97,11 @@ public final class LedgerOption {
 
     /** Needs no signature, so that it also works for a ledger that has lost its key. */
     private DatabaseProvider named(DatabaseProvider source) throws IOException {
-        if (written == null) {
-            return source;
-        }
-        LedgerId wanted = parse(written);
+        return written == null ? source : withId(source, parse(written));
+    }
+
+    /** One ledger of a server or a directory. */
+    static DatabaseProvider withId(DatabaseProvider source, LedgerId wanted) throws IOException {
         RemoteDatabase server = RemoteShards.serverOf(source);
         List<DatabaseProvider> candidates =
                 server == null ? each(source) : List.of(new RemoteDatabaseProvider(server.ledger(wanted, false)));

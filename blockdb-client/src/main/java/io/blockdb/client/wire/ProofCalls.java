@@ -1,12 +1,14 @@
 package io.blockdb.client.wire;
 
 import io.blockdb.base.Author;
+import io.blockdb.base.Hash;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
 import io.blockdb.db.KeyRotation;
 import io.blockdb.db.LedgerKey;
 import io.blockdb.proof.Bundle;
 import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.CheckpointVerifier.KeyEnd;
 import io.blockdb.proof.GrowthProof;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.Receipt;
@@ -21,6 +23,7 @@ import io.blockdb.service.ErrorCode;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -175,6 +178,35 @@ public record ProofCalls(@Nullable LedgerId ledger, boolean cosigned, Wanted wan
                                 each.count("sequence_number"),
                                 each.count("height"),
                                 each.number("retired_at_height", -1))))
+                .in(ledger);
+    }
+
+    /** Where each stolen key ends, by its id. */
+    public ApiCall<Map<String, KeyEnd>> stolenKeys() {
+        return ApiRequest.get("/api/v1/ledger/keys").reading(ProofCalls::thefts).in(ledger);
+    }
+
+    private static Map<String, KeyEnd> thefts(ResponseFields all) throws IOException, MalformedException {
+        Map<String, KeyEnd> ends = new HashMap<>();
+        for (ResponseFields key : all.objects("keys", each -> each)) {
+            if (key.has("stolen")) {
+                ResponseFields end = key.object("stolen");
+                ends.put(key.text("key_id"), new KeyEnd(end.count("tree_size"), Hash.parse(end.text("root")), true));
+            }
+        }
+        return ends;
+    }
+
+    /** Records a theft, and returns whether the ledger has its entry. A server of release 0.4.0 lacks the path. */
+    public ApiCall<Boolean> reportStolenKey(String keyId, @Nullable Checkpoint kept) {
+        JsonTree.Content body = json -> {
+            json.writeStringField("key_id", keyId);
+            if (kept != null) {
+                json.writeStringField("checkpoint", kept.note());
+            }
+        };
+        return ApiRequest.post("/api/v1/ledger/keys/stolen", ApiRequest.Idempotency.SAFE_WRITE, body)
+                .reading(done -> done.isTrue("written"))
                 .in(ledger);
     }
 

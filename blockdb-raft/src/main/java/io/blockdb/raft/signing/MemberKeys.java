@@ -252,11 +252,12 @@ public final class MemberKeys {
         return false;
     }
 
-    /** The ids of the active keys whose private side this server has. */
+    /** The ids of the active keys whose private side this server has. A stolen key counts as lost. */
     public List<String> held() throws IOException {
+        Set<String> stolen = database.get().stolenKeys().keySet();
         List<String> ids = new ArrayList<>();
         for (LedgerKey key : database.get().keys()) {
-            if (key.active() && files.holds(key.key())) {
+            if (key.active() && !stolen.contains(key.key().keyId()) && files.holds(key.key())) {
                 ids.add(key.key().keyId());
             }
         }

@@ -12,6 +12,7 @@ import io.blockdb.db.KeyRange;
 import io.blockdb.db.KeyRotation;
 import io.blockdb.db.RevisionScope;
 import io.blockdb.db.copies.CopyList;
+import io.blockdb.proof.Checkpoint;
 import io.blockdb.server.backup.BackupTask;
 import io.blockdb.server.backup.ClusterBackup;
 import io.blockdb.server.backup.MemberCopies;
@@ -152,6 +153,11 @@ public final class MaintenanceService {
         @Override
         public KeyRotation changeKey(KeyChange change, String author) throws IOException {
             return node.ledger(target.shard()).rotateKey(change, confirmed(author));
+        }
+
+        @Override
+        public boolean reportStolenKey(String keyId, @Nullable Checkpoint kept) throws IOException {
+            return node.ledger(target.shard()).reportStolenKey(keyId, kept, confirmed(""));
         }
 
         /** One ledger needs no majority for a backup, but a leader confirms the right. */

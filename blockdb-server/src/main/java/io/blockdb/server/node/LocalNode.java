@@ -9,6 +9,7 @@ import io.blockdb.db.Principals;
 import io.blockdb.db.RevisionScope;
 import io.blockdb.db.Stats;
 import io.blockdb.ledger.DiskFullException;
+import io.blockdb.proof.Checkpoint;
 import io.blockdb.service.KeyChange;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
@@ -83,6 +84,11 @@ abstract class LocalNode implements Node {
     public ErasedRevisions eraseRevisions(
             TableName table, byte[] key, RevisionScope scope, String reason, String author) throws IOException {
         return waiting(db -> db.eraseRevisions(table, key, scope, reason, author));
+    }
+
+    @Override
+    public boolean reportStolenKey(String keyId, @Nullable Checkpoint kept, String author) throws IOException {
+        return waiting(db -> db.reportStolenKey(keyId, kept, author));
     }
 
     @Override

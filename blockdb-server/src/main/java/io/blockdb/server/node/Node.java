@@ -98,6 +98,9 @@ public interface Node extends Replica, AutoCloseable {
         return List.of();
     }
 
+    /** As {@link BlockDb#reportStolenKey}. */
+    boolean reportStolenKey(String keyId, @Nullable Checkpoint kept, String author) throws IOException;
+
     /** As {@link KeyChange#apply}. */
     KeyRotation rotateKey(KeyChange change, String author) throws IOException;
 

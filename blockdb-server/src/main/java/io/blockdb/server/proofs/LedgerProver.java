@@ -25,6 +25,7 @@ import io.blockdb.shards.Shards;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -143,11 +144,15 @@ final class LedgerProver implements MemberProofCalls {
     public Signed checkpoint(boolean cosigned) throws IOException {
         BlockDb db = current();
         Checkpoint signed = cosigned ? node.cosignedCheckpoint() : db.checkpoint();
+        Set<String> stolen = db.stolenKeys().keySet();
         return new Signed(
                 signed.origin().ledgerId(),
                 signed.treeSize(),
                 signed.note(),
-                db.keys().stream().map(key -> key.key().toString()).toList());
+                db.keys().stream()
+                        .filter(key -> !stolen.contains(key.key().keyId()))
+                        .map(key -> key.key().toString())
+                        .toList());
     }
 
     @Override

@@ -7,6 +7,7 @@ import io.blockdb.db.KeyRange;
 import io.blockdb.db.LedgerKey;
 import io.blockdb.proof.Bundle;
 import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.CheckpointVerifier.KeyEnd;
 import io.blockdb.proof.CommitRecord;
 import io.blockdb.proof.EntryLeaf;
 import io.blockdb.proof.GrowthProof;
@@ -37,6 +38,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -256,6 +258,11 @@ public final class ProofService {
     /** As {@link MemberProofCalls#growth}. */
     public GrowthProof growth(LedgerTarget target, long from, long to) throws IOException {
         return of(target, prover -> prover.growth(from, to));
+    }
+
+    /** As {@link BlockDb#stolenKeys}. */
+    public Map<String, KeyEnd> stolenKeys(LedgerTarget target) throws IOException {
+        return database(target).stolenKeys();
     }
 
     /** As {@link BlockDb#keys}. */

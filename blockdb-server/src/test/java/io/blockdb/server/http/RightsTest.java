@@ -147,6 +147,7 @@ class RightsTest {
                     rows(AUDITS, "GET /api/v1/holds"),
                     rows(ADMIN, "POST /api/v1/holds", "POST /api/v1/holds/{name}/release"),
                     rows(ADMIN, "POST /api/v1/ledger/keys/rotate", "POST /api/v1/backup", "GET /cluster/locks"),
+                    rows(ADMIN, "POST /api/v1/ledger/keys/stolen"),
                     rows(ADMIN, "POST /cluster/add", "DELETE /cluster/remove/{node_id}"),
                     rows(ADMIN, "POST /api/v1/auth/principals", "DELETE /api/v1/auth/principals/{id}"),
                     rows(

@@ -65,7 +65,8 @@ public final class TrialServer implements AutoCloseable {
             "store",
             "ledger");
 
-    private static final Set<String> WRITES = Set.of("checkRoom", "erase", "eraseRevisions", "rotateKey");
+    private static final Set<String> WRITES =
+            Set.of("checkRoom", "erase", "eraseRevisions", "rotateKey", "reportStolenKey");
 
     private static final Set<String> MEMBERSHIP = Set.of("addMember", "removeMember");
 

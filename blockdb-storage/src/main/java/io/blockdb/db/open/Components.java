@@ -31,6 +31,7 @@ import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.index.FrameIndexWriter;
 import io.blockdb.db.index.IndexMaintenance;
 import io.blockdb.db.index.LsmIndex;
+import io.blockdb.db.signing.KeyThefts;
 import io.blockdb.db.signing.SigningService;
 import io.blockdb.db.signing.SystemTableWriter;
 import io.blockdb.db.state.BlockInfoCache;
@@ -43,6 +44,8 @@ import io.blockdb.db.verify.Scrubber;
 import io.blockdb.db.verify.Verifier;
 import io.blockdb.io.FileSystem;
 import io.blockdb.io.LockLostException;
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.CheckpointVerifier.KeyEnd;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -74,6 +77,7 @@ public final class Components implements Closeable {
     public final ReadViewFactory views;
     public final ErasureOperations erasures;
     public final Breaks breaks;
+    public final KeyThefts thefts;
 
     private final @Nullable IndexMaintenance maintenance;
     private final @Nullable Replication replication;
@@ -118,7 +122,8 @@ public final class Components implements Closeable {
         this.writePath = new WritePath(state, fieldIndexes, breaks, options, replication);
         this.scrubber = new Scrubber(directory, options, state, state.duties());
         SystemTableWriter own = writePath::system;
-        this.signing = new SigningService(directory, options, state, own, replication, state.duties());
+        this.thefts = new KeyThefts(state.ledger(), breaks::all);
+        this.signing = new SigningService(directory, options, state, thefts, own, replication, state.duties());
         state.throttle().setSource("read_back", signing::pressure);
         this.provers = new TableProvers(directory, options, state, signing, own, replication);
         this.erasures =
@@ -198,6 +203,14 @@ public final class Components implements Closeable {
             state.fail(e);
             return StepResult.stopped(String.valueOf(e.getMessage()));
         }
+    }
+
+    /** As {@code BlockDb.reportStolenKey}. */
+    public boolean reportStolenKey(String keyId, @Nullable Checkpoint kept, String author) throws IOException {
+        KeyEnd end = thefts.reportedEnd(signing.keys(), keyId, kept);
+        Break theft = KeyThefts.entry(keyId, end, options.environment().clock().micros(), author);
+        writePath.record(theft);
+        return breaks.waiting().stream().map(Break::key).noneMatch(theft.key()::equals);
     }
 
     /** Makes what erases old values, and starts it if the options say so. */

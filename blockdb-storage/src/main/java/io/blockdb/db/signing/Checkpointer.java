@@ -85,6 +85,7 @@ final class Checkpointer {
     /** @param replication null if this database signs nothing */
     Checkpointer(
             OpenLedger open,
+            KeyThefts thefts,
             Options options,
             DataDirectory directory,
             @Nullable Replication replication,
@@ -94,7 +95,7 @@ final class Checkpointer {
         this.options = options;
         this.replication = replication;
         this.cache = cache;
-        this.files = KeyFiles.of(directory, options);
+        this.files = KeyFiles.toSign(directory, options, thefts);
         this.lock = new SigningLock(files.signers());
         this.memory = LocalAnchor.of(directory, options);
     }

@@ -55,13 +55,17 @@ public final class KeyFiles {
     private final @Nullable ExternalSigner signer;
     private final List<ExternalSigner> signers;
 
+    /** Null if these keys sign nothing. */
+    private final @Nullable KeyThefts thefts;
+
     /** The text that was read last, and its key. The file is read for each signature, but parsing takes a millisecond. */
     private volatile Map.@Nullable Entry<String, SigningKey> parsed;
 
     /** The last result of {@link #verifierKey}. */
     private volatile Map.@Nullable Entry<SigningKey, VerifierKey> derived;
 
-    private KeyFiles(Path directory, Options options) {
+    private KeyFiles(Path directory, Options options, @Nullable KeyThefts thefts) {
+        this.thefts = thefts;
         this.fileSystem = options.environment().fileSystem();
         this.directory = directory;
         this.given = options.signingKey();
@@ -76,17 +80,22 @@ public final class KeyFiles {
     }
 
     public static KeyFiles of(DataDirectory directory, Options options) {
-        return new KeyFiles(directory.keys(), options);
+        return new KeyFiles(directory.keys(), options, null);
+    }
+
+    /** The keys with which an open database signs. */
+    static KeyFiles toSign(DataDirectory directory, Options options, KeyThefts thefts) {
+        return new KeyFiles(directory.keys(), options, options.readOnly() ? null : thefts);
     }
 
     /** The key files of the database in a directory. */
     public static KeyFiles in(Path root, Options options) {
-        return new KeyFiles(DataDirectory.keysIn(root), options);
+        return new KeyFiles(DataDirectory.keysIn(root), options, null);
     }
 
     /** The key files in any folder. */
     public static KeyFiles at(Path folder, Options options) {
-        return new KeyFiles(folder, options);
+        return new KeyFiles(folder, options, null);
     }
 
     /**
@@ -101,6 +110,11 @@ public final class KeyFiles {
         }
         requireSignersWorking();
         return false;
+    }
+
+    /** Whether a private key must not be used, wherever it is. */
+    boolean isStolen(VerifierKey key) throws IOException {
+        return thefts != null && thefts.has(key.keyId());
     }
 
     /** Whether the configured file has this key. */
@@ -367,7 +381,7 @@ public final class KeyFiles {
 
     /**
      * A key that was generated for this ledger but has no entry in it, or null. An interrupted rotation leaves such a
-     * key. Skips files that are not keys or belong to another ledger.
+     * key. Skips files that are not keys, are stolen or belong to another ledger.
      */
     @Nullable
     SigningKey unpublished(LedgerKeys keys) throws IOException {
@@ -377,7 +391,10 @@ public final class KeyFiles {
                 continue;
             }
             try {
-                return read(keyId, keys.origin());
+                SigningKey left = read(keyId, keys.origin());
+                if (!isStolen(left.verifierKey(keys.origin()))) {
+                    return left;
+                }
             } catch (CannotSignException notOurs) {
                 LOG.debug("{}", notOurs.getMessage());
             }

@@ -180,12 +180,15 @@ final class KeyRotator {
         }
     }
 
-    /** The active keys of this node whose private side is there. */
+    /** The active keys of this node whose private side is there, and was not stolen. */
     private List<LedgerKey> availableKeys(LedgerKeys keys) throws IOException {
         SigningKey given = checkpointer.files().readGiven();
         String givenId = given == null ? "" : given.verifierKey(keys.origin()).keyId();
         List<LedgerKey> found = new ArrayList<>();
         for (LedgerKey key : keys.active()) {
+            if (checkpointer.files().isStolen(key.key())) {
+                continue;
+            }
             String id = key.key().keyId();
             if (id.equals(givenId)
                     || checkpointer.files().has(id)
@@ -369,7 +372,9 @@ final class KeyRotator {
             return newKeyOf(signer, keys);
         }
         SigningKey given = files.readGiven();
-        if (given != null && keys.find(given.verifierKey(origin).keyId()) == null) {
+        if (given != null
+                && keys.find(given.verifierKey(origin).keyId()) == null
+                && !files.isStolen(given.verifierKey(origin))) {
             return given.verifierKey(origin);
         }
         SigningKey left = files.unpublished(keys);
@@ -386,8 +391,12 @@ final class KeyRotator {
         }
     }
 
-    private static VerifierKey newKeyOf(ExternalSigner signer, LedgerKeys keys) throws IOException {
+    private VerifierKey newKeyOf(ExternalSigner signer, LedgerKeys keys) throws IOException {
         VerifierKey key = VerifierKey.of(keys.origin(), signer.newest());
+        if (checkpointer.files().isStolen(key)) {
+            throw new CannotSignException(
+                    "key " + key.keyId() + " of the signer " + signer + " was stolen; give the signer a new one");
+        }
         LedgerKey known = keys.find(key.keyId());
         if (known == null) {
             return key;

@@ -15,7 +15,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses the key that signs. A key must be active, allowed to sign, and available. The configured signer or file
+ * Chooses the key that signs. A key must be active, allowed to sign, available, and not stolen. The configured signer or file
  * is preferred, but during a rotation the old key signs until it is retired. If there is no key, the exception
  * explains the problem and the remedies. No signer is called here: what {@link KeyFiles#learn} has found counts.
  */
@@ -58,7 +58,11 @@ final class SigningKeySelector {
         }
         ExternalSigner signer = files.signer();
         SelectedKey given = signer == null ? given(files, keys) : ofSigner(signer, keys);
-        return given != null && keys.maySign(given.key(), signedSize) ? given : fromDirectory(files, keys, signedSize);
+        return given != null
+                        && keys.maySign(given.key(), signedSize)
+                        && !files.isStolen(given.key().key())
+                ? given
+                : fromDirectory(files, keys, signedSize);
     }
 
     /**
@@ -113,7 +117,9 @@ final class SigningKeySelector {
         List<LedgerKey> active = keys.active();
         for (LedgerKey key : active) {
             String keyId = key.key().keyId();
-            if (!keys.maySign(key, signedSize)) {
+            if (files.isStolen(key.key())) {
+                problems.add("key " + keyId + " was stolen, and counts as lost for good");
+            } else if (!keys.maySign(key, signedSize)) {
                 problems.add("key " + keyId + " may sign only after a checkpoint signed by an older key covers block "
                         + key.height() + ", which added it");
             } else if (!files.has(keyId)) {

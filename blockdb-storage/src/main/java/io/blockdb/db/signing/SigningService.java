@@ -62,6 +62,7 @@ public final class SigningService {
             DataDirectory directory,
             Options options,
             OpenLedger open,
+            KeyThefts thefts,
             SystemTableWriter writes,
             @Nullable Replication replication,
             Duties duties) {
@@ -69,7 +70,7 @@ public final class SigningService {
         this.options = options;
         this.replication = replication;
         this.receipts = new ReceiptFactory(open);
-        this.checkpointer = new Checkpointer(open, options, directory, replication, receipts.blocks);
+        this.checkpointer = new Checkpointer(open, thefts, options, directory, replication, receipts.blocks);
         this.rotator = new KeyRotator(open, writes, checkpointer, receipts, options, this::requireReplication);
         this.periodic = replication != null && !options.readOnly() && options.checkpointIntervalMillis() > 0;
         this.duty = duties.add(new Duty("signing", "signing checkpoints", this::signNewBlocks)

@@ -32,6 +32,7 @@ import io.blockdb.db.RevisionScope;
 import io.blockdb.db.VerifyScope;
 import io.blockdb.proof.Bundle;
 import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.CheckpointVerifier.KeyEnd;
 import io.blockdb.proof.ConsistencyProof;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.Receipt;
@@ -357,6 +358,16 @@ public final class RemoteDatabase implements Database, Proofs, Maintenance {
     @Override
     public List<String> resumeErasure(boolean dryRun, String unused) throws IOException {
         return execute(AdminCalls.resumeErasure(dryRun));
+    }
+
+    @Override
+    public Map<String, KeyEnd> stolenKeys() throws IOException {
+        return execute(proofs.stolenKeys());
+    }
+
+    @Override
+    public boolean reportStolenKey(String keyId, @Nullable Checkpoint kept) throws IOException {
+        return execute(proofs.reportStolenKey(keyId, kept));
     }
 
     @Override

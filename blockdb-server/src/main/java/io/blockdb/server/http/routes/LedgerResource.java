@@ -4,6 +4,7 @@ import io.blockdb.base.TableName;
 import io.blockdb.db.LedgerKey;
 import io.blockdb.proof.Bundle;
 import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.CheckpointVerifier.KeyEnd;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.Wanted;
 import io.blockdb.server.http.ContentNegotiation;
@@ -24,6 +25,7 @@ import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
@@ -132,9 +134,14 @@ record LedgerResource(
 
     private void keys(Context ctx, LedgerTarget target) throws IOException {
         List<LedgerKey> keys = proofs.keys(target);
+        Map<String, KeyEnd> stolen = proofs.stolenKeys(target);
         if (!ContentNegotiation.prefersJson(ctx)) {
+            // A plain key has no end, so its reader would believe the thief.
             ctx.contentType(NOTE_TYPE)
-                    .result(keys.stream().map(key -> key.key() + "\n").collect(Collectors.joining()));
+                    .result(keys.stream()
+                            .filter(key -> !stolen.containsKey(key.key().keyId()))
+                            .map(key -> key.key() + "\n")
+                            .collect(Collectors.joining()));
             return;
         }
         HttpReplies.success(ctx, json -> {
@@ -149,6 +156,13 @@ record LedgerResource(
                 json.writeNumberField("height", key.height());
                 if (!key.active()) {
                     json.writeNumberField("retired_at_height", key.retiredAtHeight());
+                }
+                KeyEnd end = stolen.get(key.key().keyId());
+                if (end != null) {
+                    json.writeObjectFieldStart("stolen");
+                    json.writeNumberField("tree_size", end.size());
+                    json.writeStringField("root", end.root().toString());
+                    json.writeEndObject();
                 }
                 json.writeEndObject();
             }

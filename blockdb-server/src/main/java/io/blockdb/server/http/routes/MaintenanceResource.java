@@ -6,6 +6,8 @@ import io.blockdb.db.BackupOptions;
 import io.blockdb.db.BackupReport;
 import io.blockdb.db.KeyRotation;
 import io.blockdb.db.RevisionScope;
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.Receipt;
 import io.blockdb.server.admin.MaintenanceService;
 import io.blockdb.server.admin.ReportService;
@@ -84,7 +86,12 @@ record MaintenanceResource(
                         HandlerType.POST,
                         "/api/v1/ledger/keys/rotate",
                         RouteAccess.ADMIN,
-                        RequestBodyReader.small(targets.ledger(this::rotate))));
+                        RequestBodyReader.small(targets.ledger(this::rotate))),
+                new Route(
+                        HandlerType.POST,
+                        "/api/v1/ledger/keys/stolen",
+                        RouteAccess.ADMIN,
+                        RequestBodyReader.first(BODY_BYTES_MAX, targets.ledger(this::reportStolenKey))));
     }
 
     /** What both routes that erase take from their body. */
@@ -243,6 +250,19 @@ record MaintenanceResource(
                 RecordJson.byShard(json, "shards", report.shards());
             }
         });
+    }
+
+    private void reportStolenKey(Context ctx, LedgerTarget target) throws IOException {
+        JsonBody body = HttpArguments.body(ctx, "key_id", "checkpoint");
+        String note = body.text("checkpoint");
+        Checkpoint kept;
+        try {
+            kept = note == null ? null : Checkpoint.parse(note);
+        } catch (MalformedException e) {
+            throw HttpProblem.invalid("checkpoint: " + e.getMessage());
+        }
+        boolean written = maintenance.of(target).reportStolenKey(body.requiredText("key_id"), kept);
+        HttpReplies.success(ctx, json -> json.writeBooleanField("written", written));
     }
 
     private void rotate(Context ctx, LedgerTarget target) throws IOException {

@@ -96,7 +96,7 @@ final class BreakWriter {
     }
 
     static Batch batchOf(Break entry) {
-        return batch(new Operation.RecordBreak(entry.keyBytes(), entry.value()), entry.author());
+        return batch(BreaksTable.recording(entry), entry.author());
     }
 
     private static Batch batch(Operation operation, String author) {

@@ -15,6 +15,11 @@ public final class BreaksTable extends SystemTable {
     /** The first level of the rules that has this table. */
     public static final int LEVEL = 10;
 
+    /** The operation that writes the entry of a break. */
+    public static Operation recording(Break entry) {
+        return new Operation.RecordBreak(entry.keyBytes(), entry.value());
+    }
+
     @Override
     TableName name() {
         return SystemTables.BREAKS;

@@ -24,7 +24,7 @@ final class LedgerIdCheck {
         }
         Path directory = config.get(DatabaseSettings.DATA_DIR);
         LedgerId found = MemberFiles.ledgerId(directory);
-        if (expected.equals(found) || (found == null && mayJoin(config, directory))) {
+        if (found == null ? mayJoin(config, directory) : found.equals(expected)) {
             return;
         }
         throw new IOException("database.ledger_id: expected ledger " + expected + " in " + directory.toAbsolutePath()

@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 
@@ -78,7 +79,8 @@ public final class SavedThefts {
                 // After a restore, a key can end earlier than any of its breaks says.
                 boolean known = end.equals(effective.get(key.keyId()))
                         || KeyThefts.of(key.keyId(), breaks).stream().anyMatch(theft -> theft.blocks() <= end.size());
-                if (!known && key.origin().ledgerId().equals(db.engine().ledgerId())) {
+                if (!known
+                        && Objects.equals(key.origin().ledgerId(), db.engine().ledgerId())) {
                     lacking.put(key.keyId(), end);
                 }
             });

@@ -8,13 +8,14 @@ import io.blockdb.cli.check.ProofFile;
 import io.blockdb.cli.options.BaseCommand;
 import io.blockdb.cli.output.ErrorReport;
 import io.blockdb.cli.output.ExitCode;
+import io.blockdb.client.wire.ApiProblem;
+import io.blockdb.client.wire.CallException;
 import io.blockdb.db.LedgerKey;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.CheckpointVerifier.KeyEnd;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.SavedText;
 import io.blockdb.proof.keys.KeyList;
-import io.blockdb.service.ErrorCode;
 import io.blockdb.service.StoreException;
 import io.blockdb.text.Text;
 import io.blockdb.text.UsageException;
@@ -111,8 +112,9 @@ public final class KeyListCommand extends BaseCommand {
                             ? ""
                             : ". Its entry waits for a later write, and members of release 0.4.0 do not list it");
         } catch (IOException | StoreException e) {
+            ApiProblem problem = e instanceof CallException call ? call.problem() : null;
             return notRecorded(
-                    root().remote() && ErrorCode.of(e) == ErrorCode.NOT_FOUND
+                    problem != null && problem.isUnknownRoute()
                             ? "the server runs a release that records no thefts: upgrade it"
                             : ErrorReport.text(e));
         }

@@ -197,5 +197,5 @@ test("the list says how much bookkeeping it leaves out, and shows it when asked"
   await visit(page, "activity?author=jonas");
   assert.match(await textOf(page), /leaves out 6 entries/);
   await press(page, "Show bookkeeping");
-  assert.match(await textOf(page), /Changed by jonas/);
+  assert.match(await textOf(page), /Added by jonas/);
 });

@@ -182,6 +182,10 @@ public final class LedgerWriter implements RowStore {
     private void predict(Part part) {
         Map<RowKey, Recent> after = new HashMap<>();
         for (RowWrite row : part.rows()) {
+            if (assumesNewEventKeys && row.mode() == RowWrite.Mode.EVENT && !recent.containsKey(row.key())) {
+                // Hardly anybody asks for it. If so, get first writes the queue.
+                continue;
+            }
             Write write = row.resolve(guess(row.key()), guess(row.origin()), new Notes());
             if (write != null) {
                 StoredRow stored = StoredRow.of(StoredRow.PENDING, write.value());

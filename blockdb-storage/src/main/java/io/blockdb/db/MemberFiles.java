@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.base.Internal;
 import io.blockdb.base.LedgerId;
+import io.blockdb.base.LedgerPoint;
 import io.blockdb.db.format.Break;
 import io.blockdb.db.format.BreaksFile;
 import io.blockdb.db.format.DataDirectory;
@@ -79,6 +80,19 @@ public final class MemberFiles {
         }
         String word = recovery.name().toLowerCase(Locale.ROOT);
         AtomicOutputFile.writeDurably(root.resolve("raft/RECOVER"), (word + "\n").getBytes(UTF_8));
+    }
+
+    /**
+     * Lets the history in a directory go on. That is a break even if its server has prepared none, because only the other
+     * history may have writes, and nothing must be erased before one of its servers joins.
+     *
+     * @param head the end of the ledger, with shards of shard 0
+     */
+    public static void keepHistory(Path root, @Nullable LedgerPoint head) throws IOException {
+        if (head != null && BreaksFile.read(DISK, root.resolve("raft")).isEmpty()) {
+            BreaksFile.add(DISK, root, Break.after(Break.Kind.CHOSEN, head, head.timestamp()));
+        }
+        request(root, Recovery.CHOSEN);
     }
 
     /** A server that meets another history prepares a break in {@code raft/}. Either choice loses writes, and makes it count. */

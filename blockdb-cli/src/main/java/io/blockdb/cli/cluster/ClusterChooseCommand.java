@@ -83,7 +83,7 @@ final class ClusterChooseCommand extends BaseCommand {
         BlockDb locked = BlockDb.open(directory, ClusterRecoverCommand.UNCHANGED);
         try (locked) {
             Files.createDirectories(directory.resolve("raft"));
-            MemberFiles.request(directory, MemberFiles.Recovery.CHOSEN);
+            MemberFiles.keepHistory(directory, locked.engine().head());
         }
         out().line("Stop the servers with the other history, and run 'cluster choose --other' on each.");
         out().line("Then start this server and those");

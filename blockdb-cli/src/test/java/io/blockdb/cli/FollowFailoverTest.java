@@ -69,6 +69,14 @@ class FollowFailoverTest extends FollowFixture {
             has("is missing after a promotion", recorded("gap"));
 
             former.start();
+            for (String option : List.of("--status", "--repair --once")) {
+                says(
+                        3,
+                        "expected one primary, found 127.0.0.1:" + former.port() + " on timeline",
+                        cli.run(("follow " + address(former, standby) + " " + option).split(" ")));
+            }
+            says(0, "Recorded 0", cli.run("follow", address(standby, standby), "--once"));
+            says(1, "follow the present primary", cli.run("follow", former.url(), "--once"));
             says(1, "this is a former primary", cli.run("follow", former.url(), "--once", "--failover"));
             // A follower that is killed before it has its new slot leaves this position.
             Key position = Key.of("postgres_position", "position");

@@ -59,6 +59,16 @@ public final class FollowException extends RuntimeException {
                         + " makes the records equal to the rows, and goes on");
     }
 
+    /** The ledger has followed this server's successor. An address with both hosts leads here while the successor is down. */
+    static FollowException formerPrimary(String problem) {
+        return new FollowException(
+                false,
+                true,
+                problem,
+                "Stop this server, and follow the present primary. Only if this server replaces that one, run follow with --repair:"
+                        + " it records a gap, and sets the records back to this server's rows");
+    }
+
     /** A promoted standby continues the ledger, but lacks the slot. */
     public static FollowException lostByPromotion(String problem) {
         return new FollowException(

@@ -220,7 +220,7 @@ public final class Source implements AutoCloseable {
                             .formatted(expected.system(), expected.database(), found.system(), found.database()));
         }
         if (found.timeline() < expected.timeline()) {
-            throw FollowException.lostLog(
+            throw FollowException.formerPrimary(
                     "this is a former primary, or was restored from one: expected timeline %s or later, found %s"
                             .formatted(expected.timeline(), found.timeline()));
         }

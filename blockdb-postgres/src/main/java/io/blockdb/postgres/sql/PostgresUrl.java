@@ -142,6 +142,9 @@ public final class PostgresUrl {
     /**
      * Of several hosts, the first that is a primary now. The driver would choose anew for each connection. A follower could then check
      * the history of one server, and read the log of another.
+     *
+     * @throws SQLException a transient one if primaries are on different timelines. The earlier one may be a former primary, or the
+     *     later one a promoted copy, and only a person knows which
      */
     public PostgresUrl primary() throws SQLException {
         if (hosts.size() == 1) {
@@ -149,18 +152,47 @@ public final class PostgresUrl {
         }
         StringJoiner findings = new StringJoiner("; ", "expected a primary among the hosts. ", "");
         String state = null;
+        List<PostgresUrl> primaries = new ArrayList<>();
         for (String host : hosts) {
             PostgresUrl one = new PostgresUrl(this, List.of(host), Map.of(), silenceSeconds);
             try {
                 one.requirePrimary();
-                return one;
+                primaries.add(one);
             } catch (SQLException e) {
                 findings.add(host + ": " + SqlSession.message(e));
                 // Another try is worthwhile if any host may become the primary.
                 state = state == null || SqlSession.isTransient(e) ? e.getSQLState() : state;
             }
         }
-        throw new SQLException(findings.toString(), state);
+        if (primaries.isEmpty()) {
+            throw new SQLException(findings.toString(), state);
+        } else if (primaries.size() > 1) {
+            requireOneTimeline(primaries);
+        }
+        return primaries.get(0);
+    }
+
+    /** Several hosts may lead to one server, for example through two pools. */
+    private static void requireOneTimeline(List<PostgresUrl> primaries) throws SQLException {
+        Map<Long, String> found = new LinkedHashMap<>();
+        for (PostgresUrl primary : primaries) {
+            long timeline = primary.timeline();
+            found.putIfAbsent(timeline, primary.hosts.get(0) + " on timeline " + timeline);
+        }
+        if (found.size() > 1) {
+            throw new SQLException(
+                    "expected one primary, found " + String.join(" and ", found.values())
+                            + ". The higher timeline was promoted later. Stop the server that your application must not use,"
+                            + " or take it out of the address",
+                    SqlSession.CANNOT_CONNECT_NOW);
+        }
+    }
+
+    /** The name of a WAL file begins with the timeline, and every user may ask for it. */
+    private long timeline() throws SQLException {
+        try (SqlSession sql = new SqlSession(this)) {
+            return Long.parseLong(sql.value("SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8)"), 16);
+        }
     }
 
     private void requirePrimary() throws SQLException {

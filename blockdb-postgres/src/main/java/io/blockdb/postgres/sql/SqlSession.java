@@ -32,7 +32,7 @@ public final class SqlSession implements AutoCloseable {
     public static final int NAME_BYTES_MAX = 63;
     public static final String LOCK_NOT_AVAILABLE = "55P03";
     public static final String READ_ONLY = "25006";
-    private static final String CANNOT_CONNECT_NOW = "57P03";
+    static final String CANNOT_CONNECT_NOW = "57P03";
 
     /**
      * No user's function may stand in for a built-in one, and no policy may hide a row. The keepalives free the lock of a program

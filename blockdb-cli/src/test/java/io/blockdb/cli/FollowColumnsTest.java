@@ -161,6 +161,25 @@ class FollowColumnsTest extends FollowFixture {
         assertLedger("HIDDEN", false);
     }
 
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "RENAME token TO k",
+                "RENAME token TO k; ALTER TABLE t ADD token text",
+                "DROP k; ALTER TABLE t RENAME token TO k"
+            })
+    void aNewSecretThatIsRenamedInTheBacklogWaitsUnderItsNewName(String migration) throws Exception {
+        query("ALTER TABLE t ADD " + (migration.startsWith("DROP") ? "k" : "other") + " text");
+        once("-t t");
+        query("ALTER TABLE t ADD token text; INSERT INTO t (id, v, token) VALUES (4, 'VISIBLE', 'HIDDEN')");
+        query("ALTER TABLE t " + migration);
+        says(0, "--exclude public.t.k", follow("--once"));
+        has("VISIBLE", records(client, "public.t").get("4"));
+        assertLedger("HIDDEN", false);
+        once("--columns t.id,v,k");
+        assertLedger("HIDDEN", true);
+    }
+
     @Test
     void aFollowerOfAnEarlierReleaseOnlyWarnsOfANewSecret() throws Exception {
         once("-t t");

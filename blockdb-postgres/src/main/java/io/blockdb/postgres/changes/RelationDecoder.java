@@ -168,20 +168,11 @@ final class RelationDecoder {
             watcher.doubt(name, Doubt.Cause.MIGRATION);
         }
         SourceTable found = watcher.found(name);
-        watcher.leaveOutUnseenSecrets(
-                name,
-                columns.stream()
-                        .map(RowFormat.Column::name)
-                        .filter(column -> !key.contains(column))
-                        .toList());
+        List<String> names = columns.stream().map(RowFormat.Column::name).toList();
+        watcher.leaveOutUnseenSecrets(name, names, key);
         state = store.state().table(name);
         ColumnFilter filter = state.choice()
-                .forLog(
-                        stamp.numberedColumns(),
-                        found == null ? -1 : stamp.lastNumber(),
-                        columns.stream().map(RowFormat.Column::name).toList(),
-                        key,
-                        secret);
+                .forLog(stamp.numberedColumns(), found == null ? -1 : stamp.lastNumber(), names, key, secret);
         boolean asText = hasOtherComposites(name, store.state().table(name));
         types.forgetUserTypes(asText);
         Set<Long> keyOnly = keyOnlyPartitions.get(relation.oid());

@@ -245,17 +245,18 @@ public final class StampWatcher {
     }
 
     /**
-     * Leaves out the secrets that only the log has. A column may be added and dropped again between two readings.
+     * Leaves out the secrets that only the log has. A column may be added, and then dropped or renamed, between two readings.
      *
-     * @param columns those of the next rows, without the key
+     * @param columns those of the next rows
      */
-    void leaveOutUnseenSecrets(TableName name, List<String> columns) throws IOException {
+    void leaveOutUnseenSecrets(TableName name, List<String> columns, List<String> key) throws IOException {
         TableState known = store.state().table(name);
         if (!store.state().has(FollowOption.NEW_SECRETS_WAIT) || !known.choice().takesNewColumns()) {
             return;
         }
         Doubt doubt = known.doubt();
         List<String> secrets = columns.stream()
+                .filter(column -> !key.contains(column))
                 .filter(column -> !known.stamp().hasColumn(column) && SecretNames.suggestsSecret(column))
                 .filter(column -> doubt == null || !doubt.before().hasColumn(column))
                 .filter(column -> !known.choice().excluded().names().contains(column))
@@ -267,6 +268,30 @@ public final class StampWatcher {
             store.store(store.state().with(name, known.with(known.choice().awaitingDecision(secrets, unnumbered))));
             progress.warnOnce("the former columns " + secrets + " of " + known.sourceName()
                     + " may hold secrets, and are left out");
+        }
+        if (doubt != null && found(name) != null) {
+            leaveOutRenamedSecrets(name, columns, doubt.before().numberedColumns());
+        }
+    }
+
+    /** The comparison reads the present names, so it would record a secret that only its name in the log excludes. */
+    private void leaveOutRenamedSecrets(TableName name, List<String> logged, List<SourceColumn> beforeDoubt)
+            throws IOException {
+        TableState known = store.state().table(name);
+        List<SourceColumn> present = known.stamp().numberedColumns();
+        List<String> renamed =
+                known
+                        .choice()
+                        .possiblyRenamedFromUndecided(present, known.stamp().lastNumber(), logged)
+                        .stream()
+                        .filter(column -> !(beforeDoubt.contains(column) && logged.contains(column.name())))
+                        .map(SourceColumn::name)
+                        .filter(column -> !known.stamp().key().contains(column))
+                        .toList();
+        if (!renamed.isEmpty()) {
+            TableState waiting = known.with(known.choice().awaitingDecision(renamed, present));
+            store.store(store.state().with(name, waiting));
+            progress.warnOnce(Objects.requireNonNull(waiting.openDecision()));
         }
     }
 

@@ -15,6 +15,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -158,6 +159,27 @@ public record ColumnChoice(
     public ColumnChoice awaitingDecision(Collection<String> names, List<SourceColumn> columns) {
         return excluding(names, columns)
                 .withUndecided(undecided.plus(columns, column -> names.contains(column.name())));
+    }
+
+    /**
+     * The recorded columns that an undecided column of the log may have become by a rename.
+     *
+     * @param stamp the columns at a time after the rows
+     * @param lastNumber the highest number that was given out by then
+     * @param names the columns of the rows
+     */
+    public List<SourceColumn> possiblyRenamedFromUndecided(
+            List<SourceColumn> stamp, int lastNumber, List<String> names) {
+        if (Collections.indexOfSubList(stamp.stream().map(SourceColumn::name).toList(), names) == 0) {
+            return List.of();
+        }
+        ColumnPositions positions = new ColumnPositions(settledNumbers, numbers(stamp), lastNumber, names.size());
+        return stamp.stream()
+                .filter(column -> !hides(column))
+                .filter(column -> IntStream.of(positions.of(column.number()))
+                        .mapToObj(names::get)
+                        .anyMatch(undecided.names()::contains))
+                .toList();
     }
 
     /** Says that an operator wants these columns left out. No record changes by that, so the revision stays. */

@@ -114,13 +114,20 @@ class FollowTriggerTest extends FollowFixture {
         query("BEGIN;" + set("eve#EXT#") + edit + "COMMIT");
         query("BEGIN; SAVEPOINT s;" + set("undone") + edit + "ROLLBACK TO s;" + edit + "COMMIT");
         query("BEGIN;" + set("overruled") + edit + HistoryOracle.by("cy") + "COMMIT");
+        String xid = query("SELECT xmin FROM t WHERE id = 1");
         query("BEGIN; SET LOCAL session_replication_role = replica;" + edit + "COMMIT");
         query("BEGIN; DELETE FROM t WHERE id = 2;" + set("ann") + edit + "COMMIT");
+        says(0, "name different users", follow("--once"));
         sync("t");
         assertEquals(
                 List.of("/bob#database login", "/eve%23EXT%23", BY_HAND, "/cy", BY_HAND, "/several users"),
                 authors("t", 1));
         recorded("commit").stream().skip(1).forEach(record -> has("\"logins\":[\"ann\"]", record));
+        List<String> overruled = recorded("commit").stream()
+                .filter(record -> record.contains("overruled_users"))
+                .toList();
+        assertEquals(1, overruled.size());
+        says(0, "overruled_users: [\"overruled\"]", follow("--show " + xid));
         String shown =
                 follow("--show " + query("SELECT xmin FROM t WHERE id = 1")).out();
         has("users: 'ann (database login)'\n-{\"id\":2", shown);

@@ -72,8 +72,13 @@ final class TransactionReport {
                     + ", committed " + fields.text("committed")
                     + (kind.equals("migration") ? ", the rows as a migration left them" : "")
                     + (part.author().id().isEmpty() ? "" : ", by " + part.describeAuthor()))));
-            for (String name :
-                    List.of(fields.has("messages") ? "messages" : "context", "logins", "mark", "cause", "notes")) {
+            for (String name : List.of(
+                    fields.has("messages") ? "messages" : "context",
+                    "logins",
+                    "overruled_users",
+                    "mark",
+                    "cause",
+                    "notes")) {
                 String detail = part.detail(name);
                 if (detail != null) {
                     out.line(name + ": " + Text.printable(detail));

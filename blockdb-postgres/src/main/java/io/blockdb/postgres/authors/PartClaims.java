@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.StringJoiner;
@@ -35,6 +36,7 @@ public final class PartClaims {
     private final Map<Claim.Identity, Set<Row>> rowsByUser = new LinkedHashMap<>();
     private final Set<Row> awaitingName = new LinkedHashSet<>();
     private final Set<String> logins = new LinkedHashSet<>();
+    private final Set<String> overruled = new LinkedHashSet<>();
     private Claim.Identity user = Claim.Identity.UNKNOWN;
     private String login = "";
     private String context = "";
@@ -52,6 +54,10 @@ public final class PartClaims {
             login = claim.login();
             keepLogin();
         }
+        if (author.overrules(claim) && !claim.identity().equals(user)) {
+            String name = claim.identity().name();
+            weight += overruled.add(name) ? weightOf(name) : 0;
+        }
         if (claim.user() != null && claim.fromTrigger() == author.comesFromTrigger()) {
             user = claim.identity();
             awaitingName.forEach(row -> rowsOf(user).add(row));
@@ -59,10 +65,12 @@ public final class PartClaims {
         }
     }
 
-    /** Leaves the logins so far out of this part. */
-    public void forgetLogins() {
-        logins.forEach(each -> weight -= weightOf(each));
-        logins.clear();
+    /** Leaves the logins and overruled users so far out of this part. */
+    public void forgetTriggerNames() {
+        for (Set<String> names : List.of(logins, overruled)) {
+            names.forEach(each -> weight -= weightOf(each));
+            names.clear();
+        }
     }
 
     private void keepLogin() {
@@ -115,21 +123,26 @@ public final class PartClaims {
                     users.add(new String(JsonTree.write(json -> write(json, name, rows)), UTF_8)));
             fields.put("users", users.toString());
         }
+        if (!overruled.isEmpty()) {
+            fields.put("overruled_users", toJson(overruled));
+        }
+        overruled.clear();
         messages.clear();
         rowsByUser.clear();
         awaitingName.clear();
         weight = 0;
         if (!logins.isEmpty()) {
-            fields.put(
-                    "logins",
-                    logins.stream()
-                            .map(each ->
-                                    new String(JsonStringEncoder.getInstance().quoteAsString(each)))
-                            .collect(Collectors.joining("\",\"", "[\"", "\"]")));
+            fields.put("logins", toJson(logins));
             logins.clear();
             keepLogin();
         }
         return fields;
+    }
+
+    private static String toJson(Set<String> names) {
+        return names.stream()
+                .map(each -> new String(JsonStringEncoder.getInstance().quoteAsString(each)))
+                .collect(Collectors.joining("\",\"", "[\"", "\"]"));
     }
 
     private static void write(JsonGenerator json, Claim.Identity who, Set<Row> rows) throws IOException {

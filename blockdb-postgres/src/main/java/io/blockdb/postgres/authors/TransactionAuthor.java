@@ -97,6 +97,14 @@ public final class TransactionAuthor {
         return !ofApplication.giveAuthor();
     }
 
+    /** Whether a claim has a value of the setting, and the application's messages give another author. */
+    boolean overrules(Claim claim) {
+        return claim.fromTrigger()
+                && claim.kind() == Claim.Kind.USER
+                && !comesFromTrigger()
+                && !claim.identity().equals(ofApplication.first);
+    }
+
     private Users users() {
         return comesFromTrigger() ? ofTrigger : ofApplication;
     }

@@ -103,7 +103,7 @@ final class SourceTransaction {
         }
         if (changes < resumed.changes() && context.fromTrigger() && claims.weight() >= REPEATED_MESSAGES_WEIGHT_MAX) {
             // The ledger has these logins already. A part that ended here would set the position back.
-            claims.forgetLogins();
+            claims.forgetTriggerNames();
         }
         if (!effect.hasWeightLeft(claims.weight())) {
             endPart(changes);

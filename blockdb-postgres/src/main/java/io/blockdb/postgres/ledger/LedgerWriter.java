@@ -209,6 +209,11 @@ public final class LedgerWriter implements RowStore {
         } else if (part.details().containsKey("users")) {
             progress.warnOnce("a transaction names several users, so none of them is its author. --show XID prints each"
                     + " row's users. A search by author on a server of 0.4.0 or older misses such transactions");
+        } else if (part.details().containsKey("overruled_users")) {
+            progress.warnOnce(
+                    "a transaction's message and its setting blockdb.user name different users. The message gives the author of"
+                            + " all its changes. The other user is only in the field overruled_users of '"
+                            + name.transactions() + "'");
         }
         int weight = part.weight();
         if (queue.isEmpty() || !queue.get(queue.size() - 1).takes(part, weight)) {

@@ -124,6 +124,26 @@ final class RestoreAfterRotationTest {
         run(0, "backup", "verify", path("continuous"), "--key", stolen);
     }
 
+    /** The backup's only checkpoint comes after the restored blocks, and nobody writes between the two restores. */
+    @Test
+    void aRestoreToThePastSignsAgainAndItsBackupKnowsTheTheft() throws IOException {
+        String id = Files.readString(Path.of(oldKey)).split("\\+", -1)[1];
+        assertHas(run(0, "-d", path("db"), "key", "list", "--stolen", id), "is recorded");
+        run(0, "-d", path("db"), "key", "save", path("saved"));
+        upload("db", "begun-late");
+        run(0, "-d", path("past"), "restore", path("begun-late"), "--at", "1");
+        Files.delete(temp.resolve("past/PAST"));
+        run(0, "-d", path("past"), "key", "load", path("saved"));
+        run(0, "-d", path("past"), "checkpoint");
+        upload("past", "of-the-past");
+
+        restore(0, "of-the-past");
+
+        assertHas(run(0, "key", "list"), " stolen");
+        assertHas(run(0, "log", "--scope", "admin"), "Changes after block 1 of ");
+        run(0, "verify");
+    }
+
     @Test
     void aBackupThatEndsBeforeItsKeyIsUnprovedOrRefused() {
         for (String backup : List.of("continuous-before", "copy-before")) {

@@ -4,10 +4,12 @@ import io.blockdb.access.Account;
 import io.blockdb.access.ApiToken;
 import io.blockdb.base.Internal;
 import io.blockdb.base.TableName;
+import io.blockdb.db.format.Break;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.restore.BackupRestore;
 import io.blockdb.db.restore.CutRestore;
 import io.blockdb.db.restore.RestoredLedger;
+import io.blockdb.db.rules.BreaksTable;
 import io.blockdb.proof.CheckpointVerifier;
 import io.blockdb.proof.ShardLayout;
 import java.io.IOException;
@@ -131,6 +133,13 @@ public final class Restore {
         @Override
         public void write(List<Operation> operations) throws IOException {
             Commit unused = db.shard().define(operations, SystemTables.RESTORE_AUTHOR);
+        }
+
+        @Override
+        public void writeBreaks() throws IOException {
+            for (Break each : db.shard().breaks().waiting()) {
+                Commit unused = db.shard().write(each.author(), List.of(BreaksTable.recording(each)), List.of(), null);
+            }
         }
 
         @Override

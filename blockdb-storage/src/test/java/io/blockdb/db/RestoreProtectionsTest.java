@@ -254,6 +254,23 @@ final class RestoreProtectionsTest {
     }
 
     @Test
+    void aTheftBecomesAnEntryOfItsShardAtOnce() throws IOException {
+        begin(2);
+        cut();
+        BlockDb second = scene.shards.get(1);
+        second.rotateKey();
+        second.shard()
+                .record(Break.stolenKey(second.keys().get(0).key().keyId(), 1, "00".repeat(32), scene.now(), "ann"));
+
+        assertEquals(1, restore(toTheCut()).shard().breaks().waiting().size());
+        BlockDb past = verified(1);
+        assertEquals(List.of(), past.shard().breaks().waiting());
+        assertEquals(
+                List.of(Break.Kind.STOLEN_KEY, Break.Kind.RESTORED),
+                past.shard().breaks().all().stream().map(Break::kind).toList());
+    }
+
+    @Test
     void onRequestOnlyErasuresAreRepeated() throws IOException {
         begin(1);
         cut();

@@ -16,17 +16,20 @@ final class ProtectionAdvice {
 
     private ProtectionAdvice() {}
 
-    /** @param onlySigned whether the given keys have decided what is carried */
-    static List<String> of(RestoreResult result, Path directory, boolean onlySigned) {
+    /**
+     * @param onlySigned whether the operator has given keys
+     * @param skipped whether the operator has given {@link #SKIP}
+     */
+    static List<String> of(RestoreResult result, Path directory, boolean onlySigned, boolean skipped) {
         ProtectionReport report = result.protections();
         List<String> notes = new ArrayList<>();
-        if (!report.carried().isEmpty()) {
+        if (!skipped && !report.carried().isEmpty()) {
             notes.add("check what was carried over. If an intruder has made those changes, restore into a new directory"
                     + " with " + SKIP);
         }
         if (!report.leftOut().isEmpty()) {
             notes.add("before clients connect, repeat those of your changes that were not carried over"
-                    + (onlySigned && result.lostEntries() > 0
+                    + (onlySigned && !skipped && result.lostEntries() > 0
                             ? ". No signature proves their blocks. If you know that they are yours, restore into a new"
                                     + " directory without --key, which takes them"
                             : ""));

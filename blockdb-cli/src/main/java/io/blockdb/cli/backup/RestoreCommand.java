@@ -288,7 +288,7 @@ public final class RestoreCommand extends SentenceCommand {
         } else {
             warnOfFork(newest);
         }
-        ProtectionAdvice.of(result, directory, keys.hasSigners() && !skipProtections)
+        ProtectionAdvice.of(result, directory, keys.hasSigners(), skipProtections)
                 .forEach(messages()::note);
         if (report.unfinished()) {
             messages()

@@ -26,6 +26,7 @@ import io.blockdb.db.backup.BucketObjects;
 import io.blockdb.db.backup.LossReport;
 import io.blockdb.db.backup.MissingBackupKeys;
 import io.blockdb.db.backup.PackCatalog;
+import io.blockdb.db.format.Break;
 import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.format.FileCopies;
 import io.blockdb.db.format.KnownBackups;
@@ -233,8 +234,14 @@ public final class BucketRestore implements BucketAudit.Receiver {
                 }
             }
             LedgerId id = result.report().ledgers().get(shard).ledgerId();
-            target.recordBreak(
-                    place(shard), protections.thefts(id), ledgers.get(shard).end(), now);
+            List<Break> thefts = protections.thefts(id);
+            target.recordBreak(place(shard), thefts, ledgers.get(shard).end(), now);
+            if (!thefts.isEmpty()) {
+                // A continuous backup has only entries, so the next restore would forget a theft that still waits.
+                try (RestoredLedger ledger = opener.open(place(shard), options)) {
+                    ledger.writeBreaks();
+                }
+            }
         }
         return result.isReadOnly() ? result.with(protections.report()) : result;
     }

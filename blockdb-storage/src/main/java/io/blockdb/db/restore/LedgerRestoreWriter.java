@@ -372,9 +372,10 @@ final class LedgerRestoreWriter implements Closeable {
                 throw new CorruptionException(
                         "points/", 0, 0, "the checkpoint of " + checkpoint.treeSize() + " blocks is not valid");
             }
-            new FileCopies(fileSystem)
-                    .write(AnchorFormat.signed(checkpoint), directory.keys().resolve(AnchorFormat.FILE_NAME));
-            fileSystem.syncDirectory(directory.keys());
+            writeAnchor(AnchorFormat.signed(checkpoint));
+        } else if (whole.checkpointSize() > end.blocks()) {
+            // The backup has only later checkpoints. Without an anchor, the ledger would refuse to sign after its fork.
+            writeAnchor(AnchorFormat.nothingSigned(whole.keys().get(0).origin()));
         }
         return new RestoreReport(
                 whole.ledgerId(),
@@ -385,6 +386,11 @@ final class LedgerRestoreWriter implements Closeable {
                 whole.trusted(),
                 whole.keys(),
                 false);
+    }
+
+    private void writeAnchor(byte[] content) throws IOException {
+        new FileCopies(fileSystem).write(content, directory.keys().resolve(AnchorFormat.FILE_NAME));
+        fileSystem.syncDirectory(directory.keys());
     }
 
     @Override

@@ -167,7 +167,7 @@ final class ProtectionCarrier {
         return account.group() != null;
     }
 
-    /** The thefts of a ledger's keys. They wait beside it as all breaks do, and so need no level. */
+    /** The thefts of a ledger's keys. */
     List<Break> thefts(LedgerId ledger) {
         return toCarry.thefts.values().stream()
                 .filter(theft -> theft.source().ledger().equals(ledger))

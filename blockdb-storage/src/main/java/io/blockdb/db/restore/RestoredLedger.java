@@ -55,4 +55,7 @@ public interface RestoredLedger extends Closeable {
 
     /** Commits a batch in the name of the restore. Raises the level of the rules if the batch needs that. */
     void write(List<Operation> operations) throws IOException;
+
+    /** Turns the waiting breaks into entries now. */
+    void writeBreaks() throws IOException;
 }

@@ -65,8 +65,12 @@ final class ResumeErasureTest {
                     site.attempt("-d", again, "erase", "--resume", "--yes", "--due")
                             .exit());
             assertHas("erase --resume", site.attempt("-d", again, "doctor").out());
+            CliHarness.Result nightly = site.attempt("-d", again, "erase", "--due");
+            assertEquals(1, nightly.exit());
+            assertHas("erase --resume", nightly.err());
 
             site.run("-d", again, "erase", "--resume", "--yes", "--author", "ada");
+            site.run("-d", again, "erase", "--due");
             assertFalse(site.attempt("-d", again, "doctor").out().contains("erase --resume"));
             String log = site.run("-d", again, "log", "--scope", "admin").out();
             assertHas(RESTORED, log);

@@ -228,6 +228,9 @@ class FirstStartTest {
         // A link takes the file's place in one step, so the server never finds the place empty.
         Files.move(Files.createSymbolicLink(root.resolve("link"), away), bucket, StandardCopyOption.ATOMIC_MOVE);
         await(() -> machine.get("/health"), health -> health.field("cause").contains("is ahead"));
+        Answer resumed = machine.send("POST", "/api/v1/erasures/resume", "{}");
+        assertEquals(409, resumed.status());
+        assertTrue(resumed.body().contains("is ahead"), resumed.body());
         assertRefused("has only");
     }
 

@@ -67,16 +67,17 @@ public final class Retention {
 
     /**
      * Erases now what {@link #eraseAfter} would erase in the background, and returns when the bytes are overwritten and
-     * their space is free. It trusts the clock, even if that has just leapt ahead, and does not wait for {@link #resume}.
+     * their space is free. It trusts the clock, even if that has just leapt ahead.
      *
      * @return the number of values that were erased
+     * @throws RefusedException if a table has such a rule, and the erasure {@linkplain #waitsFor waits} for {@link #resume}
      */
     public long eraseDue() throws IOException {
         return sweeper.eraseDue();
     }
 
     /**
-     * Why the background erasure waits for {@link #resume}: a sentence for each restore, recovery or repair that may have lost a
+     * Why the erasure by age waits for {@link #resume}: a sentence for each restore, recovery or repair that may have lost a
      * hold or a longer period. Empty if it does not wait.
      */
     public List<String> waitsFor() throws IOException {
@@ -84,7 +85,7 @@ public final class Retention {
     }
 
     /**
-     * Lets the background erasure go on, and records that in the ledger. First repeat the holds and periods that were lost.
+     * Lets the erasure by age go on, and records that in the ledger. First repeat the holds and periods that were lost.
      *
      * @return what it has {@linkplain #waitsFor waited for}. If that is empty, nothing was written
      */

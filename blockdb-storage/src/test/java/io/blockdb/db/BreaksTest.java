@@ -211,11 +211,22 @@ class BreaksTest {
     }
 
     @Test
-    void thereIsNoAlarmWithoutARuleAndAnExplicitErasureDoesNotWait() throws IOException {
+    void thereIsNoAlarmWithoutARuleAndNoRefusal() throws IOException {
         restore(options().withBackgroundErasure(true));
         assertNull(retention().problem());
+        assertEquals(0, db.retention().eraseDue());
         db.retention().eraseAfter(TABLE, Duration.ofDays(1), "");
         assertEquals(DutyStatus.State.PAUSED, retention().state());
+    }
+
+    @Test
+    void aJobThatErasesDueValuesWaitsForAnAdmin() throws IOException {
+        restore(options().withBackgroundErasure(false));
+        db.retention().eraseAfter(TABLE, Duration.ofDays(1), "");
+        assertThrows(RefusedException.class, db.retention()::eraseDue);
+        assertFalse(isErased());
+
+        db.retention().resume("ann");
         assertEquals(1, db.retention().eraseDue());
     }
 

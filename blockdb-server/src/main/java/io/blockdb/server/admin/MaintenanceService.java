@@ -10,6 +10,7 @@ import io.blockdb.db.ErasedRevisions;
 import io.blockdb.db.ErasureCopies;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.KeyRotation;
+import io.blockdb.db.RefusedException;
 import io.blockdb.db.RevisionScope;
 import io.blockdb.db.copies.CopyList;
 import io.blockdb.proof.Checkpoint;
@@ -147,6 +148,11 @@ public final class MaintenanceService {
 
         @Override
         public List<String> resumeErasure(boolean dryRun, String author) throws IOException {
+            String ahead = continuous.whyAhead();
+            if (ahead != null) {
+                throw new RefusedException(
+                        RefusedException.Reason.RETAINED, List.of(), "the erasure is not resumed, because " + ahead);
+            }
             return resumption.resume(dryRun, confirmed(author));
         }
 

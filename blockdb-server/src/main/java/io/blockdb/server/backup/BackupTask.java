@@ -9,6 +9,7 @@ import io.blockdb.db.BackupShard;
 import io.blockdb.db.BackupSource;
 import io.blockdb.db.ContinuousBackup;
 import io.blockdb.db.DutyStatus;
+import io.blockdb.db.copies.BackupEnd;
 import io.blockdb.db.copies.BackupInUseException;
 import io.blockdb.db.copies.BucketMaintenance;
 import io.blockdb.db.copies.BucketPolicy;
@@ -95,6 +96,7 @@ public final class BackupTask implements AutoCloseable {
     private volatile boolean leads;
     private volatile boolean closing;
     private volatile String stopped = "";
+    private volatile @Nullable String ahead;
 
     /** Who else writes to the bucket, as a sentence; or empty. */
     private volatile String otherWriter = "";
@@ -310,6 +312,11 @@ public final class BackupTask implements AutoCloseable {
         return !stopped.isEmpty();
     }
 
+    /** Says that the backup has blocks that the database lacks, and what to do. Null unless this node has found that. */
+    public @Nullable String whyAhead() {
+        return ahead;
+    }
+
     /** What is wrong, as a sentence; empty if nothing is. */
     public String problem() {
         return Stream.of(
@@ -433,7 +440,13 @@ public final class BackupTask implements AutoCloseable {
         }
         if (!compared) {
             // The writer would find that too, but only after it has waited for the server that has crashed.
-            feed.requireNotBehind(ContinuousBackup.endOf(Objects.requireNonNull(bucket), keys));
+            BackupEnd end = ContinuousBackup.endOf(Objects.requireNonNull(bucket), keys);
+            try {
+                feed.requireNotBehind(end);
+            } catch (BackupRefusedException e) {
+                ahead = e.getMessage();
+                throw e;
+            }
             compared = true;
         }
         if (!uploadWanted.getAndSet(false) && begin - uploadAtNanos < 0 && waiting.get() == 0) {

@@ -99,6 +99,8 @@ class OpenApiAnswersTest {
             asking.everywhere(406, request -> request.header("Accept: application/xml"));
             server.fail(new RefusedException(RefusedException.Reason.OLDER_MEMBER, List.of(), "upgrade it"), true);
             ask("setImplicitTables").expect(409);
+            server.fail(new RefusedException(RefusedException.Reason.RETAINED, List.of(), "the backup is ahead"), true);
+            ask("resumeErasure").expect(409);
             server.fail(null, false);
             ask("begin").with("_keys", "00000000").expect(409);
             asking.everywhere(409, request -> request);

@@ -198,13 +198,13 @@ public final class TrialServer implements AutoCloseable {
                 : thrown instanceof DiskFullException ? NodeStatus.State.DISK_FULL : NodeStatus.State.READ_ONLY;
     }
 
-    /** Deleting an index needs no room, so its only call is for the database. */
+    /** Deleting an index and resuming the erasure need no room, so they are known by their callers. */
     private static boolean writes(String method) {
         return WRITES.contains(method)
                 || (!method.equals("majorityPolicy")
                         && StackWalker.getInstance()
-                                .walk(frames -> frames.anyMatch(
-                                        frame -> frame.getMethodName().equals("define"))));
+                                .walk(frames -> frames.anyMatch(frame ->
+                                        Set.of("define", "resumeErasure").contains(frame.getMethodName()))));
     }
 
     private static boolean fails(String method, Throwable thrown) {

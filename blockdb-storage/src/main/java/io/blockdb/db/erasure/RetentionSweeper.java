@@ -385,6 +385,12 @@ public final class RetentionSweeper {
         if (doubt != null) {
             throw new ReadOnlyException("nothing is erased for its age while " + doubt, null);
         }
+        // A nightly job knows no more about lost holds than the background erasure does.
+        String waits = breaks.whyErasureWaits();
+        if (waits != null && !tasks(views.now()).isEmpty()) {
+            throw new RefusedException(
+                    RefusedException.Reason.RETAINED, List.of(), "erasing old values is paused: " + waits);
+        }
         long erased = 0;
         int refusals = 0;
         for (boolean more = true; more; ) {

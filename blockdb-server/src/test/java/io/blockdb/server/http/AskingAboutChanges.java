@@ -1,6 +1,9 @@
 package io.blockdb.server.http;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.blockdb.server.http.RunningServer.Answer;
+import io.blockdb.service.Bookkeeping;
 import java.io.IOException;
 
 /** Asks for lists of changes with changed fields, changed arrays, and values that a condition cannot compare. */
@@ -19,6 +22,12 @@ record AskingAboutChanges(Asking asking) {
         asking.request("put").body(put.replace("1", "true")).expect(201);
         asking.request("diff").with("table", "books").with("where", "n > 0").expect(200);
         asking.request("activity").with("where", "n > 0").with("limit", 2).expect(200);
+        byte[] tagged = Bookkeeping.tag(Bookkeeping.SOURCE_KEY.getBytes(UTF_8), null, "{\"n\":1}".getBytes(UTF_8));
+        asking.request("put")
+                .body("{\"table\":\"shop_position\",\"key\":\"source\",\"value\":\"%s\"}"
+                        .formatted(new String(tagged, UTF_8).replace("\"", "\\\"")))
+                .expect(201);
+        asking.request("activity").with("hide_bookkeeping", true).expect(200);
         Answer list = asking.request("put").body(put.replace("1", "[1,2]")).expect(201);
         asking.request("put").body(put.replace("1", "[2,3]")).expect(201);
         asking.request("diff")

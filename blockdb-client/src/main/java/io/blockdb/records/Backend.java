@@ -35,6 +35,12 @@ interface Backend {
     /** Writes all or nothing, and returns the sequence of the first write. Call {@link #requireTables} first. */
     long write(List<Write> writes, Author author);
 
+    /**
+     * Writes the first few of these batches in one request, and returns how many. That is none where it would save nothing, or
+     * could not be verified. Each batch must end with the put of a key that it expects to be absent.
+     */
+    int writeSome(List<SourceTransaction> batches);
+
     Optional<Found> find(Key key);
 
     Revisions history(Key key, int size, @Nullable String cursor);

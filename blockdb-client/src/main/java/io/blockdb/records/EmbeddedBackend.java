@@ -69,6 +69,11 @@ record EmbeddedBackend(BlockDb db) implements Backend {
     }
 
     @Override
+    public int writeSome(List<SourceTransaction> batches) {
+        return 0;
+    }
+
+    @Override
     public Optional<Found> find(Key key) {
         return call(() -> Optional.ofNullable(db.find(tableOf(key), key.bytes())))
                 .map(found -> new Found(found.value()));

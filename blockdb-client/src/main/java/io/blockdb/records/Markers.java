@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /**
  * Writes each outbox row once. Its batch ends with a marker under the row's id, on the condition that this key is absent. Markers
@@ -20,6 +21,8 @@ import java.util.UUID;
  */
 record Markers(Backend ledger) {
     static final Table TABLE = new Table(Bookkeeping.TABLE_OF_RELAY.toString(), Table.Policy.WRITE_ONCE, false);
+
+    record Decoded(OutboxTable.Row row, SourceTransaction transaction) {}
 
     static Key key(String id) {
         return Key.of(TABLE.name(), id);
@@ -46,13 +49,45 @@ record Markers(Backend ledger) {
                 .orElseThrow(() -> new LedgerException(Reason.UNAVAILABLE, key + " has no value", null));
     }
 
+    /**
+     * A shortcut for rows that share no record. Returns how many of the first ones the ledger has confirmed. The others need
+     * {@link #write}, which also finds out which row was refused, or has arrived after all.
+     */
+    int writeSome(List<Decoded> rows) {
+        List<SourceTransaction> batches = rows.stream().map(Markers::marked).toList();
+        try {
+            ledger.requireTables(
+                    batches.stream().flatMap(batch -> batch.writes().stream()).toList());
+            return ledger.writeSome(batches);
+        } catch (LedgerException e) {
+            return 0;
+        }
+    }
+
+    private static SourceTransaction marked(Decoded row) {
+        SourceTransaction transaction = row.transaction();
+        Key key = key(row.row().id());
+        return new SourceTransaction(
+                transaction.author(),
+                transaction.time(),
+                withMarker(transaction.writes(), key, marker(key, transaction)));
+    }
+
+    private static byte[] marker(Key key, SourceTransaction transaction) {
+        return hidden(key, Map.of("time", transaction.time().toString()));
+    }
+
+    private static List<Write> withMarker(List<Write> writes, Key marker, byte[] value) {
+        return Stream.concat(writes.stream(), Stream.of(new Write(marker, value, Version.ABSENT)))
+                .toList();
+    }
+
     /** Returns once the ledger has the transaction, from this call or from an earlier one. It may not be synced yet. */
     void write(String id, SourceTransaction transaction) {
         Key key = key(id);
-        String time = transaction.time().toString();
         ledger.requireTables(transaction.writes());
         try {
-            writeOnce(transaction.writes(), key, hidden(key, Map.of("time", time)), transaction.author());
+            writeOnce(transaction.writes(), key, marker(key, transaction), transaction.author());
         } catch (LedgerException failure) {
             if (failure.reason() != Reason.REFUSED) {
                 throw failure;
@@ -85,10 +120,8 @@ record Markers(Backend ledger) {
     }
 
     private void writeOnce(List<Write> writes, Key marker, byte[] value, Author author) {
-        List<Write> batch = new ArrayList<>(writes);
-        batch.add(new Write(marker, value, Version.ABSENT));
         try {
-            ledger.write(batch, author);
+            ledger.write(withMarker(writes, marker, value), author);
         } catch (LedgerException failure) {
             // A repeated batch can break another rule first. Only the marker shows that it was written.
             boolean refused = failure.reason() == Reason.CONFLICT || failure.reason() == Reason.REFUSED;

@@ -102,6 +102,23 @@ final class RemoteBackend implements Backend {
     }
 
     @Override
+    public int writeSome(List<SourceTransaction> batches) {
+        if (trusted != null) {
+            return 0;
+        }
+        List<BulkCalls.Batch> chain = batches.stream()
+                .map(batch -> new BulkCalls.Batch(
+                        batch.writes().stream().map(RemoteBackend::onWire).toList(), batch.author()))
+                .toList();
+        return call(() -> client.call(BulkCalls.batches(chain))).map(List::size).orElse(0);
+    }
+
+    private static io.blockdb.client.wire.Write onWire(Write write) {
+        return new io.blockdb.client.wire.Write(
+                TableName.of(write.key().table()), write.key().bytes(), write.value(), 0, 0, write.expected());
+    }
+
+    @Override
     public Optional<Found> find(Key key) {
         return call(() -> trusted == null
                 ? findUnverified(key)

@@ -5,6 +5,7 @@ import static io.blockdb.testing.Await.await;
 import io.blockdb.base.DaemonThreads;
 import io.blockdb.client.Key;
 import io.blockdb.records.LedgerException.Reason;
+import io.blockdb.records.Markers.Decoded;
 import io.blockdb.records.OutboxTable.Row;
 import io.blockdb.service.Bookkeeping;
 import java.time.Instant;
@@ -57,8 +58,6 @@ final class RowMover {
     private final AtomicLong moved = new AtomicLong();
     private volatile Instant completeUntil = Instant.now();
     private String target = "";
-
-    private record Decoded(Row row, SourceTransaction transaction) {}
 
     RowMover(OutboxTable table, Backend ledger) {
         this.table = table;
@@ -116,7 +115,9 @@ final class RowMover {
     private void writeInGroups(List<Row> rows, List<Row> written) {
         while (written.size() < rows.size()) {
             List<Decoded> group = firstGroup(rows.subList(written.size(), rows.size()));
-            write(group, written);
+            int done = await(callers.submit(() -> markers.writeSome(group)));
+            group.subList(0, done).forEach(each -> written.add(each.row()));
+            write(group.subList(done, group.size()), written);
             if (ledger.mayLoseWrites()) {
                 sync(group.stream().map(each -> each.row().id()).toList());
             }

@@ -335,6 +335,27 @@ class OutboxTest {
         assertEquals(List.of("2"), values("a"));
     }
 
+    @Test
+    @Tag("gate")
+    void neighboursShareARequestUnlessOneIsRefused() throws Exception {
+        use(TestDatabase.served(temp.resolve("served"), false, Map.of()));
+        commit("a", "1");
+        commit(new Writes().delete(notes, "unknown"));
+        commit("b", "1");
+        move();
+        commit("a", "2");
+        commit("b", "2");
+        sql("CREATE TABLE saved AS SELECT * FROM blockdb_outbox");
+        move((method, real) -> {
+            assertFalse(method.equals("write"), "a row needed its own request");
+            return real.call();
+        });
+        sql("INSERT INTO blockdb_outbox SELECT * FROM saved");
+        move();
+        assertEquals(
+                List.of(List.of("2", "1"), List.of("2", "1"), List.of()), List.of(values("a"), values("b"), waiting()));
+    }
+
     private Writes many(int count, int length) {
         Writes writes = new Writes();
         IntStream.range(0, count).forEach(i -> writes.put(notes, "many" + i, "x".repeat(length)));

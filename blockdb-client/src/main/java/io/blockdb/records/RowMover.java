@@ -1,7 +1,5 @@
 package io.blockdb.records;
 
-import static io.blockdb.testing.Await.await;
-
 import io.blockdb.base.DaemonThreads;
 import io.blockdb.client.Key;
 import io.blockdb.records.LedgerException.Reason;

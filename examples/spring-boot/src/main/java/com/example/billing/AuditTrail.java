@@ -10,6 +10,7 @@ import jakarta.transaction.Synchronization;
 import java.math.BigDecimal;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import javax.sql.DataSource;
 import org.hibernate.SharedSessionContract;
@@ -30,17 +31,20 @@ public class AuditTrail implements HealthIndicator, AutoCloseable {
     /** The fields that get a history. */
     public record InvoiceFields(String customer, BigDecimal amount) {}
 
-    private final Map<SharedSessionContract, Writes> pending = new ConcurrentHashMap<>();
+    private record Pending(String user, Writes writes) {}
+
+    private final Map<SharedSessionContract, Pending> pending = new ConcurrentHashMap<>();
     private final Ledger ledger;
     private final Records<InvoiceFields> invoices;
-    private final Outbox outbox;
+    private final DataSource source;
     private final Relay relay;
 
     AuditTrail(DataSource source, EntityManagerFactory jpa, @Value("${audit.directory}") String directory) {
+        this.source = source;
         JsonMapper json = new JsonMapper();
         ledger = Ledger.open(Path.of(directory)).withUser(AuditTrail::currentUser);
         invoices = ledger.records("invoices", json::writeValueAsBytes, in -> json.readValue(in, InvoiceFields.class));
-        outbox = Outbox.of(source, ledger);
+        Outbox outbox = Outbox.of(source, ledger);
         ledger.createTable("invoices");
         outbox.createTables();
         relay = outbox.startRelay();
@@ -49,6 +53,8 @@ public class AuditTrail implements HealthIndicator, AutoCloseable {
         events.getEventListenerGroup(EventType.POST_INSERT)
                 .appendListener(e -> saved(e.getSession(), e.getEntity(), e.getId()));
         events.getEventListenerGroup(EventType.POST_UPDATE)
+                .appendListener(e -> saved(e.getSession(), e.getEntity(), e.getId()));
+        events.getEventListenerGroup(EventType.POST_UPSERT)
                 .appendListener(e -> saved(e.getSession(), e.getEntity(), e.getId()));
         events.getEventListenerGroup(EventType.POST_DELETE)
                 .appendListener(e -> deleted(e.getSession(), e.getEntity(), e.getId()));
@@ -76,22 +82,35 @@ public class AuditTrail implements HealthIndicator, AutoCloseable {
         return login == null ? null : login.getName();
     }
 
-    /** Hibernate calls beforeCompletion after its last flush. Spring's beforeCommit would come before that flush. */
     private Writes writesOf(SharedSessionContract session) {
-        return pending.computeIfAbsent(session, unused -> {
-            session.getTransaction().registerSynchronization(new Synchronization() {
-                @Override
-                public void beforeCompletion() {
-                    session.doWork(connection -> outbox.add(connection, pending.remove(session)));
-                }
+        if (!session.isJoinedToTransaction()) {
+            throw new IllegalStateException("the audit trail lacks this change: make it again in a transaction");
+        }
+        Pending changes = pending.computeIfAbsent(session, this::addAtCommit);
+        if (!Objects.equals(changes.user(), currentUser())) {
+            session.getTransaction().setRollbackOnly();
+            throw new IllegalStateException("two users have made changes: give each user their own transaction");
+        }
+        return changes.writes();
+    }
 
-                @Override
-                public void afterCompletion(int status) {
-                    pending.remove(session);
-                }
-            });
-            return new Writes();
+    /** Hibernate calls beforeCompletion after its last flush. Spring's beforeCommit would come before that flush. */
+    private Pending addAtCommit(SharedSessionContract session) {
+        Pending changes = new Pending(currentUser(), new Writes());
+        Outbox outbox = Outbox.of(source, ledger.withUser(changes::user));
+        session.getTransaction().registerSynchronization(new Synchronization() {
+            @Override
+            public void beforeCompletion() {
+                pending.remove(session);
+                session.doWork(connection -> outbox.add(connection, changes.writes()));
+            }
+
+            @Override
+            public void afterCompletion(int status) {
+                pending.remove(session);
+            }
         });
+        return changes;
     }
 
     @Override

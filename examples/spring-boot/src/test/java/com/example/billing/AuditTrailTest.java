@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import static org.springframework.security.test.web.servlet.request.SecurityMockMvcRequestPostProcessors.csrf;
 import static org.springframework.security.test.web.servlet.request.SecurityMockMvcRequestPostProcessors.httpBasic;
 
+import jakarta.persistence.EntityManagerFactory;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.nio.file.Files;
@@ -13,11 +14,14 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
+import org.hibernate.SessionFactory;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.boot.webmvc.test.autoconfigure.AutoConfigureMockMvc;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.security.authentication.TestingAuthenticationToken;
+import org.springframework.security.core.context.SecurityContextHolder;
 import org.springframework.test.web.servlet.assertj.MockMvcTester;
 import org.springframework.transaction.NestedTransactionNotSupportedException;
 import org.springframework.transaction.PlatformTransactionManager;
@@ -79,6 +83,30 @@ class AuditTrailTest {
         assertThat(trail.invoices().get("2")).isPresent();
     }
 
+    @Test
+    void theAuthorIsWhoMadeTheChangeAndNotWhoCommits() {
+        transact(Propagation.REQUIRED, committed -> saveAs("bob", 4));
+        assertThatThrownBy(() -> transact(Propagation.REQUIRED, refused -> {
+                    saveAs("ann", 5);
+                    saveAs("bob", 6);
+                }))
+                .hasMessageContaining("two users");
+        awaitRelay();
+        assertThat(trail.invoices().latest("4").orElseThrow().user()).isEqualTo("bob");
+        assertThat(repository.findById(5L)).isEmpty();
+    }
+
+    @Test
+    void aStatelessSessionIsRecordedOrFails(@Autowired EntityManagerFactory jpa) {
+        SessionFactory sessions = jpa.unwrap(SessionFactory.class);
+        Invoice invoice = new Invoice(7, "Acme", BigDecimal.ONE);
+        sessions.inStatelessTransaction(session -> session.upsert(invoice));
+        awaitRelay();
+        assertThat(trail.invoices().get("7")).isPresent();
+        assertThatThrownBy(() -> sessions.inStatelessSession(session -> session.update(invoice)))
+                .hasMessageContaining("lacks this change");
+    }
+
     /** The trail would not see a rollback to a savepoint. */
     @Test
     void springOffersNoSavepointsWithJpa() {
@@ -99,6 +127,15 @@ class AuditTrailTest {
             jdbc.execute("ALTER TABLE away RENAME TO blockdb_outbox");
         }
         eventually(() -> !get("/actuator/health").contains("DOWN"));
+    }
+
+    private void saveAs(String user, long id) {
+        SecurityContextHolder.getContext().setAuthentication(new TestingAuthenticationToken(user, ""));
+        try {
+            repository.saveAndFlush(new Invoice(id, "Acme", BigDecimal.ONE));
+        } finally {
+            SecurityContextHolder.clearContext();
+        }
     }
 
     private void post(String user, String path) {

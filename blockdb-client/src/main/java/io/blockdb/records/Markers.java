@@ -133,12 +133,28 @@ record Markers(Backend ledger) {
 
     /** Returns once these markers are on disk, and with them their batches. */
     void requireSynced(List<String> ids) {
-        if (!ledger.sync(ids.stream().map(Markers::key).distinct().toList())) {
+        if (!sync(ids)) {
             throw new LedgerException(
                     Reason.UNAVAILABLE,
                     "the ledger lacks a write that it has confirmed, perhaps after a power failure",
                     null);
         }
+    }
+
+    /** Fails if the ledger lacks one of these markers, whose rows are deleted. */
+    void requireKept(List<String> ids) {
+        if (!ids.isEmpty() && !sync(ids)) {
+            throw new LedgerException(
+                    Reason.REFUSED,
+                    "the ledger has lost transactions that were relayed to it, probably in a restore, and the outbox no longer"
+                            + " has them. Restore a newer backup. If there is none, add the present values of your records again,"
+                            + " and accept the gap in their history with: DELETE FROM blockdb_outbox_target",
+                    null);
+        }
+    }
+
+    private boolean sync(List<String> ids) {
+        return ledger.sync(ids.stream().map(Markers::key).distinct().toList());
     }
 
     /** A value that {@code log} leaves out. */

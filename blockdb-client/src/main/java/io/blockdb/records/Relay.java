@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Moves the rows of an {@link Outbox} to its ledger, in the background. After a failure it tries again, until it is closed. It never
- * drops or skips a row: one that the ledger refuses holds up those behind it. Each new problem is logged through {@link
- * System.Logger}, and shows in the {@link #status}.
+ * drops or skips a row: one that the ledger refuses holds up those behind it. It also waits while the ledger lacks the rows that
+ * were relayed last, as after a restore. Each new problem is logged through {@link System.Logger}, and shows in the {@link #status}.
  *
  * <p>Threading: any thread.
  */
@@ -30,7 +30,8 @@ public final class Relay implements AutoCloseable {
      * How a relay is doing. Raise an alert for a problem that stays, and for a lag that grows.
      *
      * @param lag the age of the first waiting row; without one, the time since the relay last looked
-     * @param relayed how many rows it has seen arrive since its start, including those that another relay wrote first
+     * @param relayed how many rows it has seen arrive since its start, including those that another relay wrote first. With
+     *     several relays, it can see a row twice
      * @param problem why its last attempt failed; null if it succeeded. It can name a row, a table and a key, but no value
      */
     public record Status(

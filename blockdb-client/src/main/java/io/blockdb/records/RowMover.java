@@ -4,6 +4,7 @@ import io.blockdb.base.DaemonThreads;
 import io.blockdb.client.Key;
 import io.blockdb.records.LedgerException.Reason;
 import io.blockdb.records.Markers.Decoded;
+import io.blockdb.records.OutboxTable.LastMove;
 import io.blockdb.records.OutboxTable.Row;
 import io.blockdb.service.Bookkeeping;
 import java.time.Instant;
@@ -39,6 +40,7 @@ import java.util.concurrent.atomic.AtomicLong;
 final class RowMover {
     private static final int THREADS = 32;
     private static final int GROUP_MAX = 256;
+    private static final long IDLE_CHECK_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private final OutboxTable table;
     private final Backend ledger;
@@ -56,6 +58,7 @@ final class RowMover {
     private final AtomicLong moved = new AtomicLong();
     private volatile Instant completeUntil = Instant.now();
     private String target = "";
+    private long nextIdleCheck = System.nanoTime();
 
     RowMover(OutboxTable table, Backend ledger) {
         this.table = table;
@@ -80,12 +83,17 @@ final class RowMover {
         if (!rows.oldest().isEmpty()) {
             completeUntil = decode(rows.oldest().get(0)).transaction().time();
             requireTarget();
+            requireKept(rows.before());
             List<Row> written = new ArrayList<>();
             try {
                 writeInGroups(rows.oldest(), written);
             } finally {
-                remove(written);
+                remove(written, rows.before());
             }
+        } else if (!rows.before().ids().isEmpty() && System.nanoTime() - nextIdleCheck >= 0) {
+            requireTarget();
+            requireKept(rows.before());
+            nextIdleCheck = System.nanoTime() + IDLE_CHECK_NANOS;
         }
         if (!rows.more()) {
             completeUntil = began;
@@ -95,7 +103,7 @@ final class RowMover {
 
     /** Two ledgers would each get a part of the history, for example if each instance of an application embeds its own. */
     private void requireTarget() {
-        String found = await(callers.submit(markers::targetId));
+        String found = resultOf(callers.submit(markers::targetId));
         if (!found.equals(target)) {
             sync(List.of(Bookkeeping.SOURCE_KEY));
         }
@@ -110,10 +118,15 @@ final class RowMover {
         }
     }
 
+    /** After a gap, the history would show the lost changes as those of the next user. */
+    private void requireKept(LastMove last) {
+        resultOf(callers.submit(() -> markers.requireKept(last.ids())));
+    }
+
     private void writeInGroups(List<Row> rows, List<Row> written) {
         while (written.size() < rows.size()) {
             List<Decoded> group = firstGroup(rows.subList(written.size(), rows.size()));
-            int done = await(callers.submit(() -> markers.writeSome(group)));
+            int done = resultOf(callers.submit(() -> markers.writeSome(group)));
             group.subList(0, done).forEach(each -> written.add(each.row()));
             write(group.subList(done, group.size()), written);
             if (ledger.mayLoseWrites()) {
@@ -154,7 +167,7 @@ final class RowMover {
         for (int i = 0; i < group.size(); i++) {
             Row row = group.get(i).row();
             try {
-                await(sent.get(i));
+                resultOf(sent.get(i));
             } catch (LedgerException e) {
                 // Writes that are under way may still arrive. The next attempt finds their markers.
                 sent.forEach(each -> each.cancel(false));
@@ -164,23 +177,25 @@ final class RowMover {
         }
     }
 
-    private void remove(List<Row> written) {
+    private void remove(List<Row> written, LastMove before) {
         if (!written.isEmpty()) {
             sync(written.stream().map(Row::id).toList());
-            table.delete(written);
+            // The client's retries can hide a restore since the first check, and the delete replaces these ids.
+            requireKept(before);
+            table.delete(written, before);
             moved.addAndGet(written.size());
         }
     }
 
     private void sync(List<String> ids) {
-        await(callers.submit(() -> markers.requireSynced(ids)));
+        resultOf(callers.submit(() -> markers.requireSynced(ids)));
     }
 
     private static String name(Row row) {
         return "the row of blockdb_outbox with seq " + row.seq() + " and id " + row.id();
     }
 
-    private static <T> T await(Future<T> call) {
+    private static <T> T resultOf(Future<T> call) {
         try {
             return call.get();
         } catch (ExecutionException e) {

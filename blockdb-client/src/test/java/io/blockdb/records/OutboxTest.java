@@ -258,7 +258,7 @@ class OutboxTest {
 
         sql("INSERT INTO blockdb_outbox SELECT * FROM saved; ALTER TABLE blockdb_outbox ALTER seq RESTART WITH 2");
         commit("b", "after the restore");
-        table.delete(ofSlowRelay.subList(1, 2));
+        assertTrue(table.delete(ofSlowRelay.subList(1, 2), table.read().before()));
         move();
         assertEquals(List.of("after the restore", "before the restore"), values("b"));
         assertEquals(List.of("null"), values("a"));
@@ -354,6 +354,54 @@ class OutboxTest {
         move();
         assertEquals(
                 List.of(List.of("2", "1"), List.of("2", "1"), List.of()), List.of(values("a"), values("b"), waiting()));
+    }
+
+    /** Relays one value, backs the ledger up, and relays another. A slow relay then finishes with the first. */
+    private Path backupThatLacksAValue() throws Exception {
+        commit("a", "kept");
+        OutboxTable.Rows ofSlowRelay = table.read();
+        move();
+        Path backup = temp.resolve("backup");
+        database.close();
+        Directories.copy(temp.resolve("data"), backup);
+        use(TestDatabase.embedded(temp.resolve("data"), Options.defaults()));
+        commit("a", "lost");
+        move();
+        assertFalse(table.delete(ofSlowRelay.oldest(), ofSlowRelay.before()));
+        return backup;
+    }
+
+    @Test
+    @Tag("gate")
+    void aLedgerThatLostRelayedRowsGetsNoMoreUntilTheGapIsAccepted() throws Exception {
+        use(TestDatabase.served(backupThatLacksAValue(), false, Map.of()));
+        String whileIdle = fails(Reason.REFUSED, this::move).getMessage();
+        assertTrue(whileIdle.contains("has lost transactions"), whileIdle);
+        commit("a", "next");
+        assertEquals(whileIdle, fails(Reason.REFUSED, this::move).getMessage());
+        assertEquals(List.of("kept"), values("a"));
+        sql(whileIdle.substring(whileIdle.indexOf("DELETE")));
+        move();
+        assertEquals(List.of("next", "kept"), values("a"));
+        assertEquals(List.of(), waiting());
+    }
+
+    @Test
+    @Tag("gate")
+    void aRestoreDuringAMoveIsNoticedAndANewerBackupGetsTheRow() throws Exception {
+        Path backup = backupThatLacksAValue();
+        commit("a", "next");
+        fails(
+                Reason.REFUSED,
+                () -> move((method, real) -> {
+                    if (method.equals("write")) {
+                        use(TestDatabase.embedded(backup, Options.defaults()));
+                    }
+                    return real.call();
+                }));
+        use(TestDatabase.embedded(temp.resolve("data"), Options.defaults()));
+        move();
+        assertEquals(List.of("next", "lost", "kept"), values("a"));
     }
 
     private Writes many(int count, int length) {

@@ -16,7 +16,7 @@ class ArchitectureTest extends ModuleRules {
             "text",
             List.of("base", "db", "service"),
             "settings",
-            List.of("io", "proof", "signers", "db"),
+            List.of("base", "io", "proof", "signers", "db"),
             "imports",
             List.of("base", "text", "db", "service"),
             "anchors",

@@ -206,6 +206,20 @@
               </arguments>
             </configuration>
           </execution>
+          <execution>
+            <id>check-page</id>
+            <goals>
+              <goal>java</goal>
+            </goals>
+            <phase>prepare-package</phase>
+            <configuration>
+              <mainClass>io.blockdb.server.http.CheckPage</mainClass>
+              <classpathScope>test</classpathScope>
+              <arguments>
+                <argument>${project.build.directory}/check.html</argument>
+              </arguments>
+            </configuration>
+          </execution>
           <!-- With the class-data archive a command starts in half the time. That pays for the longer runs of tests. -->
           <execution>
             <id>class-data-archive</id>

@@ -3,6 +3,7 @@ package io.blockdb.cli;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.blockdb.evidence.EvidencePage;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -18,6 +19,12 @@ final class DocumentsIT {
     void everyLinkLeadsSomewhere() throws Exception {
         assertTrue(Files.exists(DISTRIBUTION.resolve("README.md")), "there are documents");
         assertEquals(List.of(), MarkdownLinks.broken(DISTRIBUTION));
+    }
+
+    @Test
+    void theCheckPageKnowsThePageOfThisRelease() throws Exception {
+        assertTrue(Files.readString(DISTRIBUTION.resolve("check.html"))
+                .contains(EvidencePage.current().hash().toString()));
     }
 
     @Test

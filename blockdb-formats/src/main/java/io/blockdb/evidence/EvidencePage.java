@@ -7,7 +7,9 @@ import io.blockdb.base.Hash;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.ProofException;
 import java.nio.ByteBuffer;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * The HTML around the data of an evidence file. It is the same for all files of a release, so its hash tells whether
@@ -21,6 +23,13 @@ public final class EvidencePage {
 
     private static final String OPENING = "<script id=\"evidence\" type=\"application/x-ndjson\">\n";
     private static final String CLOSING = "</script>";
+
+    /** The pages of earlier releases, the oldest first. A file names the hash of its page in its first line of data. */
+    private static final List<String> RELEASED = List.of(
+            "053e5d655c4a74de5c27ed9a95d125453ba64dbddc91a2eb35db10d2d0ec097b", // 0.1.0
+            "30f7dc913a460692ab94d9f10c6f8f020ddd392a9adb3b8b51b19f9ef8dbcb3e", // 0.2.0
+            "6d16bbb5a8bfcca778fbb4dbb74e2f6c444abb9f458a15b21b837b02ba2cfaa8", // 0.3.0
+            "bedaffbb42be7926d60cdc4ab3629d0850eb659d59e361a37eacf0f91739deb7"); // 0.4.0
 
     private final byte[] before;
     private final byte[] after;
@@ -53,6 +62,19 @@ public final class EvidencePage {
     /** The page that this release writes. */
     public static EvidencePage current() {
         return InstanceHolder.PAGE;
+    }
+
+    /** The hashes of the pages that this release and the earlier ones write. */
+    public static List<Hash> known() {
+        return Stream.concat(
+                        RELEASED.stream().map(hex -> Hash.of(HexFormat.of().parseHex(hex))),
+                        Stream.of(current().hash()))
+                .toList();
+    }
+
+    /** Whether a release has written this page. Any other page may show anything in a browser. */
+    public static boolean isKnown(Hash page) {
+        return known().contains(page);
     }
 
     /** The SHA-256 of the page with an empty data block. */

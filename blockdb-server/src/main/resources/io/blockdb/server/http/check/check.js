@@ -132,7 +132,7 @@ async function checked() {
   const needed = Number(threshold.value);
   if (isHtml(text)) {
     const evidence = await checkEvidence(text, signers, needed);
-    const known = evidence.page === part("evidence-page").getAttribute("content") ? "this release" : "sealed";
+    const known = part("known-pages").getAttribute("content")?.split(" ").includes(evidence.page) ? "this release" : "sealed";
     const page = evidence.foundPage === evidence.page ? known : "changed";
     return reportOf(evidence, page, page === "changed" ? undefined : doubtOf(unproved));
   }

@@ -281,7 +281,7 @@ export class BlockDb {
         return plainDiff(this.#http, options, paging);
       }
       paging.requireWhole("a verified diff");
-      return verifiedDiff(this.#reads, this.#proved, options);
+      return verifiedDiff(this.#reads, this.#proved, options, paging);
     });
   }
 

@@ -4,7 +4,7 @@ import { fieldChanges } from "./differences.js";
 import { readEntry } from "./entry.js";
 import { formatDecimal, parseDecimal, plus } from "./find/values.js";
 import { Paging } from "./paging.js";
-import { pages, rangeOf, reportGaps, textOf } from "./reads.js";
+import { pages, rangeOf, reportGaps, textOf, warningsIn } from "./reads.js";
 
 /**
  * @import { Fields } from "./codec.js"
@@ -53,9 +53,7 @@ async function* filteredPages(http, path, options, read, more, paging = new Pagi
     http.json({ path, query: { ...query, cursor }, signal }, (page) => {
       reportGaps(page, options);
       paging.notes.searched = page.textIfAny("searched") ?? "";
-      const warnings = page.has("warnings") ? page.texts("warnings") : [];
-      paging.notes.warnings = [...new Set([...paging.notes.warnings, ...warnings])];
-      return { items: read(page), cursor: page.textIfAny("cursor") };
+      return { items: read(page), cursor: page.textIfAny("cursor"), warnings: warningsIn(page) };
     });
   for await (const items of pages(fetchPage, paging)) {
     yield* items;

@@ -12,6 +12,11 @@ export class Paging {
   /** @type {{searched: string, warnings: string[]}} */
   notes = { searched: "", warnings: [] };
 
+  /** @param {string[]} warnings of one page */
+  warn(warnings) {
+    this.notes.warnings = [...new Set([...this.notes.warnings, ...warnings])];
+  }
+
   /** @param {string} what */
   requireWhole(what) {
     if (this.onePage) {

@@ -71,11 +71,14 @@ export function rangeOf(range, reverse = false) {
   return { bounds: { prefix, from, to }, fits };
 }
 
+/** @param {Fields} page Both fields say why a list may lack something. */
+export const warningsIn = (page) => ["warnings", "breaks"].flatMap((name) => (page.has(name) ? page.texts(name) : []));
+
 /**
  * @param {Fields} page
  * @param {string} name
  * @param {Parameters<typeof readEntry>[1]} known
- * @returns {Page<Entry>}
+ * @returns {Page<Entry> & {warnings: string[]}}
  */
 export function readPage(page, name, known) {
   if (known.key && page.has("key") && !equal(page.bytes("key"), known.key)) {
@@ -85,12 +88,13 @@ export function readPage(page, name, known) {
   return {
     items: page.list(name).map((item) => readEntry(item, { ledgerId, ...known })),
     cursor: page.textIfAny("cursor"),
+    warnings: warningsIn(page),
   };
 }
 
 /**
  * @template T
- * @param {(cursor?: string) => Promise<Page<T> | undefined>} fetchPage
+ * @param {(cursor?: string) => Promise<Page<T> & {warnings?: string[]} | undefined>} fetchPage
  * @returns {AsyncGenerator<T[]>}
  */
 export async function* pages(fetchPage, paging = new Paging()) {
@@ -100,6 +104,7 @@ export async function* pages(fetchPage, paging = new Paging()) {
     if (cursor !== undefined && cursor === page?.cursor) {
       throw new MalformedAnswerError("the listing makes no progress: the server returned the same cursor again");
     }
+    paging.warn(page?.warnings ?? []);
     yield page?.items ?? [];
     cursor = page?.cursor;
   } while (cursor !== undefined && !paging.onePage);

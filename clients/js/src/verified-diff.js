@@ -63,16 +63,21 @@ function isLeftOut(author, wanted) {
  * @param {Reads} reads
  * @param {ProvedReads | undefined} proved
  * @param {DiffOptions} options
+ * @param {Paging} paging gets the server's warnings
  * @returns {AsyncGenerator<RecordChange, void>}
  */
-export async function* verifiedDiff(reads, proved, options) {
-  const { table = "default", kinds = [] } = options;
+export async function* verifiedDiff(reads, proved, options, paging) {
+  const { table = "default", kinds = [], author = "" } = options;
+  // Only an unsigned answer could tell whether a bare name is a principal's. If it lied, an empty list would clear that person.
+  if (proved && !/^([0-9a-f]{16})?(\/|$)/.test(author)) {
+    throw new TypeError(`the name of an author is not proved: give the principal's id, or /${author} for an end user`);
+  }
   if (!kinds.every((kind) => KINDS.includes(kind))) {
     throw new TypeError(`a kind is one of ${KINDS.join(", ")}, but the kinds are ${kinds.join(", ")}`);
   }
   const prover = new Prover(reads.trust(), options);
   const [from, to] = await provePeriod(prover, proved, { ...options, table });
-  const diff = new VerifiedDiff(prover, from, to, { ...options, table });
+  const diff = new VerifiedDiff(prover, from, to, { ...options, table }, paging);
   yield* proved ? diff.complete(proved) : diff.listed(reads);
 }
 
@@ -124,6 +129,7 @@ class VerifiedDiff {
   #from;
   #to;
   #options;
+  #paging;
   #matcher;
   #field;
   #counters;
@@ -134,8 +140,10 @@ class VerifiedDiff {
    * @param {Bound} from
    * @param {Bound} to
    * @param {DiffOptions & {table: string}} options
+   * @param {Paging} paging
    */
-  constructor(prover, from, to, options) {
+  constructor(prover, from, to, options, paging) {
+    this.#paging = paging;
     this.#prover = prover;
     this.#from = from;
     this.#to = to;
@@ -151,13 +159,14 @@ class VerifiedDiff {
     const asked = { ...this.#options, onGaps: undefined, verdict: undefined, ...filters, from, to, keysOnly: true };
     const paging = new Paging();
     const isWanted = await authorFilter(asked.author ?? "");
-    const refuseLeftOut = () => {
+    const takeWarnings = () => {
+      this.#paging.warn(paging.notes.warnings);
       if (paging.notes.warnings.some((warning) => warning.startsWith(LEFT_OUT))) {
         throw leftOutError();
       }
     };
     for await (const hint of plainDiff(this.#prover.trust.http, asked, paging)) {
-      refuseLeftOut();
+      takeWarnings();
       // No receipt has a name, so the list would be empty.
       const wanted = asked.author ?? "";
       const named = hint.events.find(
@@ -170,7 +179,7 @@ class VerifiedDiff {
       }
       yield hint;
     }
-    refuseLeftOut();
+    takeWarnings();
   }
 
   /**
@@ -212,7 +221,7 @@ class VerifiedDiff {
     this.#isProved = true;
     this.#prover.verdict.unproved.add("erasures");
     if (this.#options.author) {
-      await this.#hints().next(); // Only to refuse a name.
+      await this.#hints().next(); // Only so that the server can refuse a mistyped id.
     }
     const erased = new Set();
     const unfiltered = { author: undefined, where: undefined, changedField: undefined };

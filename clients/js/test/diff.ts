@@ -126,12 +126,29 @@ describe("diff", { timeout: 240_000, concurrency: true }, () => {
     const silent = await Front.start(context, url);
     silent.alter("/diff", (body) => JSON.stringify({ ...JSON.parse(body), warnings: [] }));
     for (const db of [new BlockDb(url, { keys }), new BlockDb(silent.url, { keys, proved: true })]) {
-      for (const author of ["ann", "/ann#T-2"]) {
+      for (const author of ["/ann", "/ann#T-2"]) {
         await assert.rejects(all(db.diff({ table, author, pageSize: 1 })), { code: "EntriesLeftOut" });
       }
-      assert.equal((await all(db.diff({ table, author: "several users" }))).length, 1);
+      assert.equal((await all(db.diff({ table, author: "/several users" }))).length, 1);
       assert.deepEqual(await all(db.diff({ table, author: "/ann#T-3" })), []);
-      assert.deepEqual(await all(db.diff({ table, author: "ann", kinds: ["deleted"] })), []);
+      assert.deepEqual(await all(db.diff({ table, author: "/ann", kinds: ["deleted"] })), []);
+    }
+  });
+
+  test("a proved list takes no bare name, and each list passes on the server's warnings", async (context) => {
+    const { url, keys } = await single;
+    const [plain, table] = [new BlockDb(url), "warned"];
+    await plain.createTable(table, { policy: "versioned", proved: true });
+    await plain.put("a", "v", { table });
+    const front = await Front.start(context, url);
+    for (const route of ["/diff", "/history"]) {
+      front.alter(route, (body) => JSON.stringify({ ...JSON.parse(body), breaks: ["A break."] }));
+    }
+    const [verified, proved] = [false, true].map((proved) => new BlockDb(front.url, { keys, proved }));
+    await assert.rejects(all(proved.diff({ table, author: "jonas" })), /give the principal's id, or \/jonas/);
+    for (const list of [verified.diff({ table }), proved.diff({ table }), verified.history("a", { table })]) {
+      await list.next();
+      assert.deepEqual(list.warnings, ["A break."]);
     }
   });
 

@@ -105,9 +105,23 @@ def test_no_list_clears_one_of_several_users(proxy: Proxy, keys: str, db: blockd
     proxy.rules["/diff"] = lambda asked: Reply(body=proxy.pass_on(asked).body.replace(b'"warnings"', b'"hidden"'))
     with blockdb.Client(proxy.url, keys=keys, proved=True) as proved:
         for client in (db, proved):
-            for author in ("ann", "/ann#T-2"):
+            for author in ("/ann", "/ann#T-2"):
                 with pytest.raises(ValueError, match="several users"):
                     list(client.diff(table=name, author=author, page_size=1))
-            assert len(list(client.diff(table=name, author="several users"))) == 1
+            assert len(list(client.diff(table=name, author="/several users"))) == 1
             assert not list(client.diff(table=name, author="/ann#T-3"))
-            assert not list(client.diff(table=name, author="ann", kinds=["deleted"]))
+            assert not list(client.diff(table=name, author="/ann", kinds=["deleted"]))
+        with pytest.raises(ValueError, match="give the principal's id, or /jonas"):
+            list(proved.diff(table=name, author="jonas"))
+
+
+def test_verified_lists_pass_on_warnings(proxy: Proxy, keys: str, db: blockdb.Client, name: str) -> None:
+    db.create_table(name, policy="versioned", proved=True)
+    db.put("a", "v", table=name)
+    proxy.rules["/diff"] = proxy.rules["/history"] = lambda asked: Reply(
+        body=json.dumps(json.loads(proxy.pass_on(asked).body) | {"breaks": ["A break."]}).encode()
+    )
+    with blockdb.Client(proxy.url, keys=keys) as verified, blockdb.Client(proxy.url, keys=keys, proved=True) as proved:
+        for listing in (verified.diff(table=name), proved.diff(table=name), verified.history("a", table=name)):
+            assert len(list(listing)) == 1
+            assert listing.warnings == ("A break.",)

@@ -56,6 +56,13 @@ class Author:
         return is_same_user and asked.reference in references
 
 
+def refuse_bare_name(wanted: str) -> None:
+    """Only an unsigned answer could tell whether it is a principal's. If that lied, an empty list would clear them."""
+    principal = wanted.partition("/")[0]
+    if principal and not _ID.fullmatch(principal):
+        raise ValueError(f"the name of an author is not proved: give the principal's id, or /{wanted} for an end user")
+
+
 def is_left_out(author: Author, wanted: str) -> bool:
     """Whether a search misses an author of several users or references, which may include the wanted ones."""
     asked, several, reference = Author.parse(wanted), author.on_behalf_of == "several users", author.reference or ""

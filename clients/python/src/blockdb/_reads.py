@@ -29,12 +29,15 @@ class PlainReads:
         request = about_key("get", table, key, **at)
         return unless_absent(lambda: self._transport.call(request, lambda found: read_found(found, table, key)))
 
+    def _note_warnings(self, page: Fields) -> None:
+        self._paging.warnings = tuple(dict.fromkeys(self._paging.warnings + read_warnings(page)))
+
     def pages(
         self, route: str, query: dict[str, object], at: dict[str, object], read: Callable[[Fields], list[T]]
     ) -> Iterator[T]:
         def read_page(page: Fields) -> tuple[list[T], str | None, tuple[Gap, ...] | None]:
             self._paging.searched = page.optional("searched", str) or ""
-            self._paging.warnings = tuple(dict.fromkeys(self._paging.warnings + read_warnings(page)))
+            self._note_warnings(page)
             silent = "gaps" not in page and str(query.get("where") or "").strip()
             return read(page), page.optional("cursor", str), None if silent else read_gaps(page)
 
@@ -59,6 +62,7 @@ class PlainReads:
         def read(page: Fields) -> EntriesAndCursor:
             if "key" in page and page.binary("key") != key:
                 raise ValueError("it is about a different key than the one requested")
+            self._note_warnings(page)
             revisions = [read_entry(each, table, key) for each in with_values(page, "revisions")]
             return revisions, page.optional("cursor", str)
 

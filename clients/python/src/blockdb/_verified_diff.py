@@ -28,11 +28,13 @@ _LEFT_OUT_ERROR = (
 class VerifiedDiff:
     """One call. It begins with the proofs of its two moments."""
 
-    def __init__(self, prover: Prover, query: DiffQuery, *, proved: bool, on_gaps: OnGaps | None = None) -> None:
+    def __init__(
+        self, prover: Prover, query: DiffQuery, paging: Paging, *, proved: bool, on_gaps: OnGaps | None = None
+    ) -> None:
         self._prover, self._query, self._table = prover, query, query.keys.table
         self._proved = proved
         self._field = ChangedField(query.changed_field) if query.changed_field else None
-        self._paging = Paging()
+        self._paging = paging
         self._plain = PlainReads(prover.trust.transport, on_gaps, prover.verdict, self._paging)
         since = query.since or Asked(time=EPOCH)
         try:
@@ -107,7 +109,7 @@ class VerifiedDiff:
         prover, query, end = self._prover, self._query, Asked(tuple(self._end.heights.values()))
         prover.verdict.unproved.add("erasures")
         if query.author:
-            next(self._hints(query), None)  # Only to refuse a name.
+            next(self._hints(query), None)  # Only so that the server can refuse a mistyped id.
         erased = {hint.key for hint in self._hints(replace(query, kinds=("erased",), author=None, changed_field=None))}
         for newest in proved.scan(prover, query.keys, end, query.page_size, with_absent=True):
             self._note_expiry(newest)

@@ -5,7 +5,7 @@ import { Fields, toBase64 } from "./client/codec.js";
 import { readChange } from "./client/diff.js";
 import { flat } from "./client/differences.js";
 import { formatTime } from "./client/find/times.js";
-import { reportGaps } from "./client/reads.js";
+import { reportGaps, warningsIn } from "./client/reads.js";
 import { parseAuthor } from "./client/verifier/author.js";
 import { base64 } from "./client/verifier/bytes.js";
 import { csvOf } from "./csv.js";
@@ -65,7 +65,7 @@ export async function fetchChanges(
   });
   const notes = {
     searched: answer.textIfAny("searched") ?? "",
-    warnings: answer.has("warnings") ? answer.texts("warnings") : [],
+    warnings: warningsIn(answer),
   };
   return { changes, answer, notes, cursor: answer.textIfAny("cursor") };
 }

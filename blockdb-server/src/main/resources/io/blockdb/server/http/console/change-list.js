@@ -96,7 +96,7 @@ export class ChangeList {
     this.notes = withWarnings(this.notes, warnings);
   }
 
-  /** A verified diff passes on no words of the server. They matter only for an empty list, and for the name of an author. */
+  /** A verified diff does not say what was searched. That matters only for an empty list, and for the name of an author. */
   async withNotes() {
     if (this.rows.length === 0 || this.question.author) {
       const { notes } = await fetchChanges(this.#page, "diff", { ...this.question, onGaps: undefined, pageSize: 1 });

@@ -17,6 +17,20 @@ import { unless } from "./server.js";
 
 const SHOWN_AT_ONCE = 25;
 
+/**
+ * The sentences about the times in which a table may lack changes. A member of an older release does not know the route.
+ *
+ * @param {Page} page
+ * @param {string} table
+ */
+export async function breaksOf({ db, signal }, table) {
+  /** @type {{breaks?: string[]} | undefined} */
+  const answer = table.startsWith("_")
+    ? undefined
+    : await unless([404], db.request("breaks", { query: { table }, signal }));
+  return answer?.breaks ?? [];
+}
+
 export class History {
   /** @type {Change[]} The oldest first. */
   changes = [];

@@ -6,7 +6,7 @@ import { correctionForm } from "./correct.js";
 import { offerErasure } from "./erase.js";
 import { evidenceButton } from "./evidence.js";
 import { leavesIn } from "./fields.js";
-import { History } from "./history.js";
+import { breaksOf, History } from "./history.js";
 import { html, nothing } from "./lit/lit-html.js";
 import { address, keyIn } from "./page.js";
 import { action, download, heading, icon, notice, stored, time } from "./parts.js";
@@ -177,9 +177,11 @@ export async function open(page) {
     return () => html`${heading(stored(key), { above })}${notice("info", text)}`;
   }
   const history = await History.open(page, table, key, (name.startsWith("_") && params.get("ledger")) || undefined);
+  const warnings = (await breaksOf(page, name)).map((warning) => notice("warn", stored(warning, 2000)));
   if (history.changes.length === 0) {
     const similar = address("table", { table: name, prefix: textOf(key) });
     return () => html`${heading(stored(key), { above, below: table.proved ? history.check?.mark() : undefined })}
+      ${warnings}
       ${notice("info", html`There is no record with this key. <a href=${similar}>Look for keys that begin like this</a>`)}`;
   }
   const whole = user.reads(name) || table.proved;
@@ -189,6 +191,7 @@ export async function open(page) {
     evidenceButton(page, { table: name, key }),
   ];
   return () => html`${heading(stored(key), { above, actions: whole ? actions() : undefined })}
+    ${warnings}
     ${holding.map((hold) =>
       notice(
         "info",

@@ -3,6 +3,7 @@
 import "./job.js";
 import "./activity.js";
 import "./admin.js";
+import "./auditor.js";
 import "./changes.js";
 import "./data.js";
 import "./lists.js";

@@ -156,23 +156,31 @@ export async function saved(page, name) {
   return kept(await download);
 }
 
+const VERDICT_IN_DIALOG = "dialog :is(strong, dt, dd p)";
+const VERDICT_IN_REPORT = ".outcome :is(h2, dt, dd)";
+
+/** @type {Map<string, string[]>} The verdict that the console has shown for each saved file. On plain HTTP it shows none. */
+const announcements = new Map();
+
 /**
  * Saves an evidence file with its proof of completeness, and returns its path.
  *
  * @param {Page} page
  */
 export async function savedEvidence(page) {
-  const warning = page.getByRole("button", { name: "Save with the proof" });
-  const download = page.waitForEvent("download");
   await press(page, "Save evidence");
-  const ofTable = page.getByRole("button", { name: "Save the file" });
-  if (await ofTable.isVisible()) {
-    await ofTable.press("Enter");
-    await settled(page);
+  if (await page.getByRole("button", { name: "Make the file" }).isVisible()) {
+    await press(page, "Make the file");
   }
   assert.deepEqual(await page.locator(".toast").allInnerTexts(), []);
+  const announced = await page.locator(VERDICT_IN_DIALOG).allInnerTexts();
   // Only some proofs show another key.
-  return (await warning.isVisible()) ? saved(page, "Save with the proof") : kept(await download);
+  const path = await saved(
+    page,
+    await page.getByRole("button", { name: /^Save (with the proof|the file)$/ }).innerText(),
+  );
+  announcements.set(path, announced);
+  return path;
 }
 
 /** @param {import("playwright-core").Download} download */
@@ -210,7 +218,7 @@ export async function mustBeAccessible(page, name) {
 }
 
 /**
- * Opens an evidence file without any network, and returns its verdict.
+ * Opens an evidence file without any network, and returns the look of its verdict. It must be the one that the console has shown.
  *
  * @param {Page} page
  * @param {string} path
@@ -218,5 +226,9 @@ export async function mustBeAccessible(page, name) {
 export async function verdictOf(page, path) {
   await page.context().setOffline(true);
   await page.goto(`file://${path}`);
-  return page.locator(".outcome").first().getAttribute("class");
+  const look = await page.locator(".outcome").first().getAttribute("class");
+  if (announcements.get(path)?.length) {
+    assert.deepEqual(await page.locator(VERDICT_IN_REPORT).allInnerTexts(), announcements.get(path));
+  }
+  return look;
 }

@@ -179,8 +179,8 @@ test("on plain HTTP, an auditor gets a list without marks, and evidence that che
   assert.match(await marks(page, ".mark"), /^(unchecked ?){26}$/);
   await press(page, "acme/2026-03/P-1042");
   await press(page, "See who has changed the record");
-  assert.equal(await verdictOf(page, await savedEvidence(page)), "outcome partly");
-  assert.match(await textOf(page), /2 of \d+ writes; .* No values.* Changed by jonas/);
+  assert.equal(await verdictOf(page, await savedEvidence(page)), "outcome doubtful");
+  assert.match(await textOf(page), /Genuine open \d+ values withheld .* Changed by jonas/);
 });
 
 test("a search for an end user warns of entries by several users, and proves no list", async (t) => {

@@ -45,7 +45,7 @@ test("the evidence of late changes has the question, and only the rows and sums 
   assert.match(late.keys.join(" "), /^([0-9a-f-]{36} ?){3}$/);
   assert.match(
     late.text,
-    /Changes in table expenses .* After the end of 2026-03-31 UTC .* Filters none .* All 3 writes: proved .* Difference 184\.50/,
+    /Changes in table expenses .* Complete proved .* After the end of 2026-03-31 UTC .* Filters none .* Difference 184\.50/,
   );
   assert.equal(late.verdict, "outcome valid");
   assert.deepEqual(
@@ -61,10 +61,10 @@ test("the evidence of late changes has the question, and only the rows and sums 
   assert.match(await textOf(page), /count 3 writes in the period, but the file has 2/);
 
   const ticket = await openEvidence(page, "activity?table=expenses&from=2026-03-31&reference=t-231&sum=amount");
-  assert.match(ticket.text, /Reference t-231 .* 1 of 3 writes; .* Changed by ben/);
+  assert.match(ticket.text, /1 of 3 writes, .* Reference t-231 .* Changed by ben/);
   assert.equal(ticket.verdict, "outcome partly");
   const quiet = await openEvidence(page, "changes?table=expenses&from=2026-05-31");
-  assert.match(quiet.text, /No write.* The file has no such change/);
+  assert.match(quiet.text, /no change .* Complete proved .* The file has no such change/);
   const expiry = await openEvidence(page, "changes?table=invoices&from=2026-06-10&kind=expired&sum=amount");
   assert.deepEqual(expiry.keys, ["cobalt/2026-06/DRAFT-1"]);
 
@@ -73,7 +73,10 @@ test("the evidence of late changes has the question, and only the rows and sums 
   const keyText = String(await page.evaluate("localStorage['blockdb trust / keys']"));
   await page.setInputFiles("#key-file", { name: "key", mimeType: "text/plain", buffer: Buffer.from(keyText) });
   await page.setInputFiles("#receipt-file", late.path);
-  assert.match(await page.locator(".outcome.valid").innerText(), /valid for your key.*All 3 writes: proved/s);
+  assert.match(
+    await page.locator(".outcome.valid").innerText(),
+    /^expenses, from 2026-03-31 23:59 .*Complete\s+proved/s,
+  );
 
   await visit(page, "table?table=expenses&at=2026-03-31&field=date&test=month&value=2026-03&sum=amount&group=employee");
   const [keys, totals] = [await keysOf(page), await page.locator(".totals td:last-child").allInnerTexts()];
@@ -101,7 +104,7 @@ test("with shards and erasures, a file has the page's rows, and the answer to an
   const page = await tab(t, server, server.token);
   const all = await openEvidence(page, "changes?table=claims");
   assert.deepEqual(
-    [all.verdict, /All 10 writes: proved up to block \d+\.\d+\.\d+/.test(all.text)],
+    [all.verdict, /proved every write up to block \d+\.\d+\.\d+/.test(all.text)],
     ["outcome valid", true],
   );
   const since = `table=claims&from=${cut}&sum=amount`;
@@ -127,7 +130,10 @@ test("with shards and erasures, a file has the page's rows, and the answer to an
   const remote = await tab(t, { ...server, url: server.url.replace("127.0.0.1", PLAIN_HOST) }, token, {
     pinned: false,
   });
-  assert.match((await openEvidence(remote, `changes?table=claims&from=${cut}`)).text, /All 5 writes.* No values/);
+  assert.match(
+    (await openEvidence(remote, `changes?table=claims&from=${cut}`)).text,
+    /Genuine open \d+ values withheld .* Complete proved/,
+  );
 });
 
 test("activity finds a ticket, a part of a key, a changed field, and who changed the rules", async (t) => {
@@ -168,6 +174,25 @@ test("an empty answer says what was searched, and what could not be", async (t) 
   for (const path of ["activity", "changes"]) {
     await visit(reader, `${path}?table=payments&author=jonas`);
     assert.match(await textOf(reader), /Nothing was found, but not everything could be searched/);
+  }
+});
+
+test("the lists and a record's page warn of a break", async (t) => {
+  const server = await single;
+  const page = await tab(t, server, server.token);
+  const sentence = "Changes may be missing: the log of the source has a gap.";
+  await page.route(/\/api\/v1\/(diff|activity|breaks)\?/, async (route) =>
+    route.fulfill({ json: { ...(await (await route.fetch()).json()), breaks: [sentence] } }),
+  );
+  const records = ["record?key=acme/2026-03/P-1042", "record?key=none"];
+  for (const address of [
+    "changes?kind=changed",
+    "changes?kind=changed&complete=yes",
+    "activity?kind=changed",
+    ...records,
+  ]) {
+    await visit(page, `${address}&table=payments`);
+    assert.deepEqual(await page.locator(".notice.warn").allInnerTexts(), [sentence], address);
   }
 });
 

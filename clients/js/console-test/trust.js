@@ -72,7 +72,10 @@ test("an evidence file names other keys only after a warning", async (t) => {
   await visit(page, "table?table=neighbors&prefix=client-ann/");
   await press(page, "Save evidence");
   assert.match(await page.locator(".revealed").innerText(), /^client-b/);
-  assert.doesNotMatch(await readFile(await saved(page, "Save without the proof"), "utf8"), /^\{"state":/m);
+  assert.match(await page.locator("dialog").innerText(), /Complete\s+proved/);
+  await press(page, "Leave out the proof");
+  assert.match(await page.locator("dialog").innerText(), /Signed: neighbors.*Complete\s+signed/s);
+  assert.doesNotMatch(await readFile(await saved(page, "Save the file"), "utf8"), /^\{"state":/m);
 });
 
 test("with a pin, the console refuses a rewritten history and another key", async (t) => {

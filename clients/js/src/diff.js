@@ -5,6 +5,7 @@ import { readEntry } from "./entry.js";
 import { formatDecimal, parseDecimal, plus } from "./find/values.js";
 import { Paging } from "./paging.js";
 import { pages, rangeOf, reportGaps, textOf, warningsIn } from "./reads.js";
+import { KINDS } from "./verifier/question.js";
 
 /**
  * @import { Fields } from "./codec.js"
@@ -12,9 +13,6 @@ import { pages, rangeOf, reportGaps, textOf, warningsIn } from "./reads.js";
  * @import { ActivityEntry, ActivityOptions } from "./types.js"
  * @import { ChangeKind, DiffOptions, DiffTotals, Query, RecordChange } from "./types.js"
  */
-
-/** @type {ChangeKind[]} */
-export const KINDS = ["added", "changed", "deleted", "expired", "erased"];
 
 /**
  * What a function reads from each page.

@@ -1,11 +1,11 @@
 import { toBase64, toBytes, toKey } from "./codec.js";
-import { KINDS } from "./diff.js";
-import { UnprovedError } from "./errors.js";
+import { RefusedError, UnprovedError } from "./errors.js";
 import { formatTime } from "./find/times.js";
 import { proving } from "./ledger.js";
 import { parseAt } from "./moment.js";
 import { ledgerOf } from "./verifier/checkpoint.js";
 import { checkEvidence } from "./verifier/evidence.js";
+import { KINDS } from "./verifier/question.js";
 
 /**
  * @import { Trust } from "./trust.js"
@@ -85,6 +85,21 @@ export function evidenceRequest(options) {
 }
 
 /**
+ * Asks for version 4, which tells of breaks. A server of 0.4.0 refuses that parameter, and is asked again without it. The verdict
+ * on its file says that the format is older.
+ *
+ * @param {ReturnType<typeof evidenceRequest>["request"]} request
+ * @param {(request: {query: import("./types.js").Query}) => Promise<string>} send
+ */
+export function inNewestVersion(request, send) {
+  return send({ ...request, query: { ...request.query, version: 4 } }).catch((error) =>
+    error instanceof RefusedError && error.status === 400 && /\bversion\b/.test(error.message)
+      ? send(request)
+      : Promise.reject(error),
+  );
+}
+
+/**
  * Fetches and checks an evidence file. It must have all remembered blocks.
  *
  * @param {Trust} trust
@@ -99,7 +114,9 @@ export async function fetchEvidence(trust, options) {
   const before = await Promise.all(ledgers.map((ledger) => ledger.floor(signal)));
   const headers = { Accept: "text/html, application/problem+json" };
   const timeout = Math.max(trust.http.timeout, EVIDENCE_TIMEOUT);
-  const file = await trust.http.send({ path: "evidence", ...request, headers, timeout, signal }, String);
+  const file = await inNewestVersion(request, (asked) =>
+    trust.http.send({ path: "evidence", ...asked, headers, timeout, signal }, String),
+  );
   const proved = await proving(checkEvidence(file, signers, threshold), file);
   if (
     !isAnswer(proved) ||
@@ -113,6 +130,6 @@ export async function fetchEvidence(trust, options) {
   for (const { head, shard } of proved.parts) {
     await ledgers[shard].advance(head, before[shard], signal);
   }
-  const { complete, revealedKeys, selection } = proved;
-  return { html: file, complete, revealedKeys, ...(selection && { selection }) };
+  const { verdict, complete, revealedKeys, selection } = proved;
+  return { html: file, verdict, complete, revealedKeys, ...(selection && { selection }) };
 }

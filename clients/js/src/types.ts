@@ -284,7 +284,7 @@ export interface Page<T> {
 /** What the server says about an unverified `diff` or `activity`, once a page is fetched. Otherwise both are empty. */
 export interface SearchNotes {
   searched: string;
-  /** What it could not search. Show them, because the list may lack entries. */
+  /** What it could not search, and the breaks of the period. Show them, because the list may lack entries. */
   warnings: string[];
 }
 
@@ -496,9 +496,11 @@ export interface EvidenceOptions
 
 export interface EvidenceFile {
   html: string;
-  /** Whether it proves that no record and no revision is missing. */
+  /** The headline and the four claims, as `blockdb-cli check` prints them. */
+  verdict: import("./verifier/verdict.js").EvidenceVerdict;
+  /** Whether the claim Complete is proved, and the period has no break. */
   complete: boolean;
-  /** For a question: how well the choice of records is proved. */
+  /** For a question: the claim Complete in the four words of 0.4.0. Prefer `verdict`. */
   selection?: { word: "unproved" | "filtered" | "counted" | "proved"; sentence: string };
   /** The keys of other records that this proof shows. Of some it shows only the beginning. */
   revealedKeys: { key: Uint8Array; whole: boolean }[];

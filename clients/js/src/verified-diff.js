@@ -2,7 +2,7 @@
 
 import { ChangedField } from "./changed-field.js";
 import { toBase64 } from "./codec.js";
-import { diffPages, KINDS, keysOf, plainDiff } from "./diff.js";
+import { diffPages, keysOf, plainDiff } from "./diff.js";
 import { BlockDbError, RefusedError, UnprovedError } from "./errors.js";
 import { Matcher, Row } from "./find/matcher.js";
 import { countersOf, gapsOf } from "./find/search.js";
@@ -12,6 +12,7 @@ import { rangeOf } from "./reads.js";
 import { Prover } from "./receipts.js";
 import { Timeline } from "./timeline.js";
 import { authorFilter, parseAuthor } from "./verifier/author.js";
+import { KINDS } from "./verifier/question.js";
 
 /**
  * @import { Entry } from "./entry.js"

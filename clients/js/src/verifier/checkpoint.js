@@ -19,6 +19,7 @@ import { growsInto } from "./tree.js";
  * @property {(checkpoint: Checkpoint, end: KeyEnd) => Promise<ReturnType<typeof parseGrowth>[]>} proofs gives consistency
  *   proofs, of which one may lead from the checkpoint to the end
  * @property {Set<string>} [unproved] gets the reason if a checkpoint is neither proved nor disproved. Without it, that is refused
+ * @property {() => void} [onUnlinked] is called if no proof leads from a checkpoint to the end
  */
 
 const SIGNATURES_MAX = 64;
@@ -302,6 +303,7 @@ async function checkRetired(checkpoint, keys, needsStolen) {
     const missing = `there is no consistency proof from its ${checkpoint.size} blocks to the ${end.size} of the key list`;
     must(!needsStolen, `stolen key ${idsOf(keys.filter((key) => key.end?.stolen))} has signed it, and ${missing}`);
     leaveOpen(`${who} has signed it, and ${missing}`);
+    end.retired?.onUnlinked?.();
     return;
   }
   must(

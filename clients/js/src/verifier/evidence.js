@@ -1,5 +1,6 @@
 // Checks an evidence file with only the public keys, as docs/proof-files.md specifies. It never parses or runs the file's HTML.
 
+import { checkBounds } from "./bounds.js";
 import { base64, equal, hex, numberAt, sha256 } from "./bytes.js";
 import {
   checkGrowth,
@@ -7,22 +8,26 @@ import {
   keyText,
   ledgerOf,
   parseCheckpoint,
-  parseGrowth,
   parseKey,
   parseSigners,
 } from "./checkpoint.js";
+import { KnownBlocks } from "./coverage.js";
 import { hashesOf, mustHave, numberOf, StrictJson, stringOf } from "./json.js";
+import { compareKept } from "./kept.js";
 import { shardOf } from "./layout.js";
-import { checkAnswer, parseQuestion, selectionOf } from "./question.js";
+import { checkAnswer, checkLinkedPage, parseQuestion } from "./question.js";
 import { checkParsed, receiptUnder } from "./receipt.js";
+import { parseRecording } from "./recording.js";
 import { must, Refused, Unreadable } from "./refused.js";
 import { keysOutside } from "./search.js";
-import { checkPage, parsePage } from "./state.js";
+import { selectionOf, verdictOf } from "./verdict.js";
 
 /**
  * @typedef {import("./checkpoint.js").Key} Key
  * @typedef {import("./receipt.js").Proved} Proved
  * @typedef {ReturnType<typeof parseBeginning>} Beginning
+ * @typedef {Beginning & {signers: Key[][], threshold: number, blocks: KnownBlocks}} Context what the checks of one part share
+ * @typedef {import("./kept.js").Kept} Kept
  * @typedef {Proved & {erasure: Proved | null}} Revision
  * @typedef {Awaited<ReturnType<typeof checkPart>>} Part
  * @typedef {Awaited<ReturnType<typeof checkEvidenceData>>} Evidence
@@ -51,22 +56,23 @@ export async function fingerprintOf(key) {
 /** @param {string} line */
 function parseBeginning(line) {
   // A newer format may have JSON that this parser refuses, so the version is read first.
-  if (Number(/^\{"evidence":([1-9]\d*),/.exec(line)?.[1]) > 3) {
+  if (Number(/^\{"evidence":([1-9]\d*),/.exec(line)?.[1]) > 4) {
     throw new Unreadable("the file has a newer format than this verifier knows");
   }
   const fields = fieldsOf(line);
   const version = numberOf(fields, "evidence");
-  const chosen = version === 3 ? ["from", "to", "filters", "sum", "group_by"] : ["key"];
+  const asks = version === 3 || (version === 4 && !["key", "prefix"].includes(stringOf(fields, "kind")));
+  const chosen = asks ? ["from", "to", "filters", "sum", "group_by"] : ["key"];
   const rest = ["shard", "shards", "values", "made", "page", "keys", "checkpoint"];
   mustHave(fields, ["evidence", "table", "kind", ...chosen, ...rest]);
-  const question = version === 3 ? parseQuestion(fields) : undefined;
+  const question = asks ? parseQuestion(fields) : undefined;
   const [table, kind, values, keys] = [
     stringOf(fields, "table"),
     ...["kind", "values", "keys"].map(fields.get, fields),
   ];
   const [shard, shards] = [numberOf(fields, "shard"), numberOf(fields, "shards")];
   must(
-    [1, 2, 3].includes(version) &&
+    [1, 2, 3, 4].includes(version) &&
       /^(?!_)\P{Cc}+$/u.test(table) &&
       encode(table).length <= TABLE_BYTES_MAX &&
       (question || kind === "key" || kind === "prefix") &&
@@ -94,12 +100,11 @@ function parseBeginning(line) {
 
 /**
  * @param {string} line
- * @param {Beginning} part
- * @param {Key[][]} signers
- * @param {number} threshold
+ * @param {Context} part
  * @returns {Promise<Revision>}
  */
-async function checkRevision(line, part, signers, threshold) {
+async function checkRevision(line, part) {
+  const { signers, threshold, blocks } = part;
   const fields = fieldsOf(line);
   mustHave(fields, ["record", "text", "salt", "receipt", "erasure"]);
   const receipt = receiptUnder(part.head, fields.get("receipt"));
@@ -121,6 +126,7 @@ async function checkRevision(line, part, signers, threshold) {
     `${which} does not belong to the records of this file`,
   );
   must(part.values || value === null, `${which} has a value, but the file withholds values`);
+  blocks.dated(entry.header);
   if (fields.get("erasure") === null) {
     return { ...entry, erasure: null };
   }
@@ -134,29 +140,31 @@ async function checkRevision(line, part, signers, threshold) {
       entry.saltLength > 0,
     `entry ${erasure.sequence} is not the erasure of ${which}`,
   );
+  blocks.reliesOn(erasure.header.height);
   return { ...entry, erasure };
 }
 
 /**
- * The proofs of state must find exactly the revisions that have receipts. Returns their positions and separators.
+ * The proofs of state must find exactly the revisions that have receipts. `shown` has their positions and separators.
  *
- * @param {string[]} lines each page, and the proof that its checkpoint continues that of the file
- * @param {Beginning} part
+ * @param {Context} context
+ * @param {number} end
  * @param {Revision[]} revisions
- * @param {Key[][]} signers
- * @param {number} threshold
+ * @param {string[]} lines two for each page
  */
-async function checkCompleteness(lines, { table, oneKey, key, head, shard, shards }, revisions, signers, threshold) {
+async function checkHistories(context, end, revisions, lines) {
+  const { table, oneKey, key, blocks } = context;
+  if (lines.length === 0) {
+    return { coverage: blocks.coverage("nothing", end), shown: [] };
+  }
   /** @type {import("./state.js").Question} */
-  const question = { table, kind: oneKey ? "history" : "prefix", key, histories: true, at: head.size };
+  const question = { table, kind: oneKey ? "history" : "prefix", key, histories: true, at: end };
   const shown = new Map(revisions.map((revision) => [revision.sequence, hex(revision.key)]));
-  const positions = [];
-  let page;
+  /** @type {import("./state.js").ProvedPage[]} */
+  const pages = [];
   for (let i = 0; i < lines.length; i += 2) {
-    page = await checkPage(parsePage(lines[i]), question, page, signers, threshold);
-    await checkGrowth(head, page.checkpoint, parseGrowth(lines[i + 1] ?? ""));
-    must(page.shard === shard && page.shards === shards, "the proof of state comes from another shard");
-    positions.push(page.shown);
+    const page = await checkLinkedPage(context, lines.slice(i, i + 2), question, pages.at(-1));
+    pages.push(page);
     for (const found of page.revisions) {
       must(
         shown.get(found.sequence) === hex(found.key),
@@ -165,9 +173,11 @@ async function checkCompleteness(lines, { table, oneKey, key, head, shard, shard
       shown.delete(found.sequence);
     }
   }
-  must(page?.next === null, "the last pages of the proof of state are missing");
+  must(pages.at(-1)?.next === null, "the last pages of the proof of state are missing");
   must(shown.size === 0, "the proof of state lacks an entry that has a receipt");
-  return positions.flat();
+  // The blocks after a root rest on the signers' confirmation.
+  const proved = Math.min(end, ...pages.map((page) => page.rootBlocks));
+  return { coverage: blocks.coverage("writes", proved), shown: pages.flatMap((page) => page.shown) };
 }
 
 /**
@@ -192,7 +202,7 @@ async function checkAnchor(line, head) {
 }
 
 /**
- * Returns the text of the key that has signed the lines before the seal.
+ * Returns the key that has signed the lines before the seal.
  *
  * @param {string[]} lines a whole part
  * @param {import("./checkpoint.js").Checkpoint} head
@@ -216,7 +226,7 @@ async function checkSeal(lines, head, signers) {
       `Signed by another key, ${id}. That is a rotation or a forgery: ask the owner`,
   );
   await checkSignatures(seal, [[key]], 1);
-  return keyText(key);
+  return key;
 }
 
 /**
@@ -238,27 +248,39 @@ async function checkPart(lines, signers, threshold) {
   await Promise.all(part.keys.map(parseKey)).catch(() => {
     throw new Refused("a key in the first line of the data is not valid");
   });
-  const { question } = part;
+  const { version, question } = part;
   const ofQuestion = (/** @type {string} */ kind) => (question ? take(kind) : []);
-  const [bounds, records, listed, authors, count, roots, states, anchored] = [
-    ...[ofQuestion("start"), take("record"), ofQuestion("listed"), take("author")],
-    ...[ofQuestion("count"), ofQuestion("roots"), take("state", "old_size"), take("anchor")],
+  const [bounds, source, records, listed, authors, count, roots, totals, states, anchored] = [
+    ...[take("start"), take("source"), take("record"), ofQuestion("listed"), take("author"), ofQuestion("count")],
+    ...[ofQuestion("roots"), version >= 4 ? ofQuestion("totals") : [], take("state", "old_size"), take("anchor")],
   ];
+  must(
+    bounds.length === Number(version >= 3) && source.length === Number(version >= 4),
+    "a line is missing, or does not belong to this version",
+  );
   must(at === lines.length - 1 && isLineOf("seal", lines[at]), "the seal is missing, or a line is out of place");
   const signed = await checkSignatures(part.head, signers, threshold);
   must(
     !part.oneKey || (await shardOf(part.table, part.key, part.shards)) === part.shard,
     "the record belongs to another shard",
   );
+  const context = { ...part, signers, threshold, blocks: new KnownBlocks() };
+  const period = bounds[0] ? await checkBounds(context, bounds[0]) : undefined;
+  const end = period?.end ?? part.head.size;
+  const recording = source[0] ? parseRecording(source[0]) : undefined;
   /** @type {Revision[]} */
   const revisions = [];
   for (let i = 0; i < records.length; i += RECEIPTS_AT_ONCE) {
     const some = records.slice(i, i + RECEIPTS_AT_ONCE);
-    revisions.push(...(await Promise.all(some.map((line) => checkRevision(line, part, signers, threshold)))));
+    revisions.push(...(await Promise.all(some.map((line) => checkRevision(line, context)))));
   }
   must(
     revisions.every(({ sequence }, i) => i === 0 || revisions[i - 1].sequence < sequence),
     "the entries are not in the order of the ledger",
+  );
+  must(
+    revisions.every(({ header }) => header.height < end),
+    "an entry lies behind the period",
   );
   const names = new Map(
     authors.map(fieldsOf).map((fields) => {
@@ -268,14 +290,26 @@ async function checkPart(lines, signers, threshold) {
   );
   const answer =
     question &&
-    (await checkAnswer({ ...part, question, revisions, signers, threshold }, { bounds, listed, count, roots, states }));
-  const complete = !question && states.length > 0;
-  const shown = complete ? await checkCompleteness(states, part, revisions, signers, threshold) : (answer?.shown ?? []);
+    period &&
+    (await checkAnswer({ ...context, question, revisions }, period, { listed, count, roots, totals, states }));
+  const { coverage, shown } = answer ?? (await checkHistories(context, end, revisions, states));
   const anchors = await Promise.all(anchored.map((line) => checkAnchor(line, part.head)));
-  const sealedBy = await checkSeal(lines, part.head, signers);
-  const fingerprint = await fingerprintOf(sealedBy);
-  return { ...part, signed, revisions, names, answer, complete, shown, anchors, sealedBy, fingerprint };
+  const sealer = await checkSeal(lines, part.head, signers);
+  const sealedBy = keyText(sealer);
+  return {
+    ...part,
+    ...{ signed, end, recording, revisions, names, answer, coverage, shown, anchors },
+    ...{ complete: coverage.proves !== "nothing", sealer, sealedBy, fingerprint: await fingerprintOf(sealedBy) },
+  };
 }
+
+/** @type {(signers: Key[][], onUnlinked: () => void) => Key[][]} The same keys, which report a missing proof to their end. */
+const withUnlinked = (signers, onUnlinked) =>
+  signers.map((keys) =>
+    keys.map((key) =>
+      key.end?.retired ? { ...key, end: { ...key.end, retired: { ...key.end.retired, onUnlinked } } } : key,
+    ),
+  );
 
 /**
  * Checks the data block of an evidence file. Returns what it proves, or throws Refused.
@@ -283,15 +317,20 @@ async function checkPart(lines, signers, threshold) {
  * @param {string} data
  * @param {Key[][]} signers the result of parseSigners. All keys must belong to one database
  * @param {number} threshold how many of the signers must have signed the checkpoints. A seal has one signature
+ * @param {Kept} [kept] the reader's own checkpoints, for the claim "Not rewritten"
  */
-export async function checkEvidenceData(data, signers, threshold) {
+export async function checkEvidenceData(data, signers, threshold, kept = { checkpoints: [], proofs: [] }) {
   // Otherwise whoever has the key could seal markup that leaves the data block.
   must(!/[^\n -;=-~]/.test(data), "the data has a character that it must not have");
+  let unlinked = false;
+  const watched = withUnlinked(signers, () => {
+    unlinked = true;
+  });
   const parts = [];
   for (const text of data.split(/(?<=\n)(?=\{"evidence":)/)) {
-    parts.push(await checkPart(text.replace(/\n$/, "").split("\n"), signers, threshold));
+    parts.push(await checkPart(text.replace(/\n$/, "").split("\n"), watched, threshold));
   }
-  const [{ table, question, answer, oneKey, key, shards, values, made, page }] = parts;
+  const [{ table, question, answer, recording, oneKey, key, shards, values, made, page }] = parts;
   const needed = oneKey ? 1 : shards;
   must(parts.length === needed, `the file has the records of ${parts.length} ledgers, not ${needed}`);
   must(
@@ -300,6 +339,7 @@ export async function checkEvidenceData(data, signers, threshold) {
         (part, i) =>
           part.table === table &&
           JSON.stringify(part.question) === JSON.stringify(question) &&
+          JSON.stringify(part.recording) === JSON.stringify(recording) &&
           part.answer?.layout === answer?.layout &&
           part.oneKey === oneKey &&
           equal(part.key, key) &&
@@ -316,7 +356,13 @@ export async function checkEvidenceData(data, signers, threshold) {
     !question || signers.flat().every(({ name }) => origins.includes(ledgerOf(name))),
     "the file lacks a ledger that the keys name. A shard is missing, or the keys belong to several databases",
   );
-  const selection = question && selectionOf(parts.flatMap((part) => part.answer ?? []));
+  const covered = await compareKept(
+    parts.map(({ head }) => head),
+    kept,
+    signers,
+    threshold,
+  );
+  const verdict = verdictOf(parts, unlinked, covered);
   const keys = question ? parts.flatMap((part) => part.revisions.map((entry) => entry.key)) : [key];
   const revealedKeys = keysOutside(
     parts.flatMap((part) => part.shown),
@@ -330,8 +376,10 @@ export async function checkEvidenceData(data, signers, threshold) {
     made,
     page,
     question,
-    selection,
-    complete: selection ? selection.word === "proved" : parts.every((part) => part.complete),
+    verdict,
+    covered,
+    selection: question && selectionOf(verdict),
+    complete: verdict.claims.complete.word === "proved" && !verdict.claims.recorded.reasons.includes("break"),
     revealedKeys,
     parts,
   };
@@ -357,8 +405,9 @@ export async function ownSigners(data) {
  * @param {string} file
  * @param {Key[][]} signers
  * @param {number} threshold
+ * @param {Kept} [kept]
  */
-export async function checkEvidence(file, signers, threshold) {
+export async function checkEvidence(file, signers, threshold, kept) {
   const text = file.replace(/^\ufeff/, "").replaceAll("\r\n", "\n");
   const opening = text.indexOf(OPENING);
   const end = opening < 0 ? -1 : text.indexOf(CLOSING, opening);
@@ -367,6 +416,6 @@ export async function checkEvidence(file, signers, threshold) {
   }
   const data = opening + OPENING.length;
   must(!text.includes(OPENING, data), "the file has two data blocks");
-  const evidence = await checkEvidenceData(text.slice(data, end), signers, threshold);
+  const evidence = await checkEvidenceData(text.slice(data, end), signers, threshold, kept);
   return { ...evidence, foundPage: hex(await sha256(encode(text.slice(0, data) + text.slice(end)))) };
 }

@@ -1,5 +1,5 @@
 // The verifier: it checks proofs with only the public keys, and uses no network. The client and the server's pages share it.
-// Evidence files and the page /check join these modules at run time, so they use only named imports and exports.
+// Evidence files and check.html join these modules at run time, so they use only named imports and exports.
 
 /** @typedef {import("./evidence.js").Evidence} Evidence */
 
@@ -15,9 +15,11 @@ export {
   parseSigners,
 } from "./checkpoint.js";
 export { checkEvidence, checkEvidenceData, fingerprintOf, ownSigners } from "./evidence.js";
+export { compareKept } from "./kept.js";
 export { checkReceipt, parseEntry } from "./receipt.js";
 export { Refused, Unreadable } from "./refused.js";
-export { keysIn, savedJson, savedText } from "./saved.js";
+export { keysIn, savedJson, savedNotes, savedText } from "./saved.js";
 export { checkState, isPresent } from "./state.js";
 export { growsInto } from "./tree.js";
+export { CLAIMS, LIMITS } from "./verdict.js";
 export { checkWitnesses, parsePolicy, uncheckedStamp } from "./witnesses.js";

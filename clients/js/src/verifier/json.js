@@ -176,3 +176,10 @@ export function mustHave(fields, names) {
     `expected the fields ${names.join(", ")} in this order`,
   );
 }
+
+/** @type {(line: string, ...names: string[]) => Map<string, unknown>} Parses an object with exactly these fields. */
+export function lineWith(line, ...names) {
+  const fields = new StrictJson(line).whole();
+  mustHave(fields, names);
+  return fields;
+}

@@ -1,30 +1,41 @@
-// Checks what version 3 adds to an evidence file: a question, its period, and how well its choice of records is proved.
-// docs/evidence-questions.md specifies it.
+// Checks the lines that an evidence file has only if it answers a question. docs/evidence-questions.md specifies them.
 
-import { base64, bytesOf, hex, sha256 } from "./bytes.js";
-import { checkGrowth, checkSignatures, ledgerOf, parseCheckpoint, parseGrowth, signedKeys } from "./checkpoint.js";
-import { hashesOf, mustHave, numberOf, StrictJson, stringOf } from "./json.js";
-import { parseLayout } from "./layout.js";
-import { checkParsed, parseHeader, receiptUnder } from "./receipt.js";
+import { base64, bytesOf, equal, hex, numberAt, sha256, utf8 } from "./bytes.js";
+import { checkGrowth, checkSignatures, parseCheckpoint, parseGrowth, signedKeys } from "./checkpoint.js";
+import { lineWith, stringOf } from "./json.js";
+import { checkParsed, receiptUnder } from "./receipt.js";
 import { must } from "./refused.js";
 import { binaryOf } from "./search.js";
-import { checkPage, parsePage, rootIn } from "./state.js";
-import { leadsTo, leafHash } from "./tree.js";
+import { checkPage, isPresent, parsePage, rootIn } from "./state.js";
 
 /**
- * @typedef {import("./checkpoint.js").Key} Key
  * @typedef {import("./evidence.js").Revision} Revision
+ * @typedef {import("./receipt.js").Proved} Proved
+ * @typedef {import("./state.js").ProvedPage} ProvedPage
  * @typedef {ReturnType<typeof parseQuestion>} Question
- * @typedef {Awaited<ReturnType<typeof checkAnswer>>} Answer
- * @typedef {{table: string, shard: number, shards: number, head: import("./checkpoint.js").Checkpoint, question: Question,
- *   revisions: Revision[], signers: Key[][], threshold: number}} Context a part whose receipts are checked
+ * @typedef {import("./evidence.js").Context & {question: Question, revisions: Revision[]}} Context with checked receipts
  * @typedef {{start: number, end: number}} Period the blocks from `start` to before `end`
+ * @typedef {Revision & {previous?: Revision}} Write an entry of the period, and the entry of its key before it
  */
+
+/**
+ * What two roots or two totals say.
+ *
+ * @typedef {object} Tally
+ * @property {import("./coverage.js").Coverage["proves"]} proves
+ * @property {number} atLeast the period has so many writes, or more
+ * @property {number} blocks the second one is about so many blocks
+ * @property {number} entries the table had so many entries in those
+ */
+
+/** @type {import("../types.js").ChangeKind[]} */
+export const KINDS = ["added", "changed", "deleted", "expired", "erased"];
 
 /** The filters whose texts are keys in base64. */
 export const KEY_FILTERS = ["key", "prefix", "from_key", "to_key"];
 
 const NUMBER = "(?:0|[1-9][0-9]{0,15})";
+const TOTALS = new RegExp(`^\\{"version":1,"blocks":(${NUMBER}),"entries":(${NUMBER}),"keys":(${NUMBER})\\}$`);
 const MOMENT = new RegExp(`^(${NUMBER}(?:\\.${NUMBER}){0,63})?(?:@(${NUMBER}))?$`);
 
 /** @type {(fields: Map<string, unknown>, name: string) => {text: string, heights?: number[], time?: number} | null} */
@@ -58,68 +69,22 @@ export function parseQuestion(fields) {
   };
 }
 
-/** @type {(line: string, ...names: string[]) => Map<string, unknown>} */
-function lineWith(line, ...names) {
-  const fields = new StrictJson(line).whole();
-  mustHave(fields, names);
-  return fields;
-}
-
-/** @type {(period: Period, entry: import("./receipt.js").Proved | null) => boolean} */
-export const isWithin = ({ start, end }, entry) => !!entry && start <= entry.header.height && entry.header.height < end;
-
 /**
- * Checks that the period is the one of the question. Block times never go back, so two neighbouring blocks enclose a time.
+ * The kinds of change that the checker itself selects. From version 4 on, it does so if they are the only filter.
  *
- * @param {Context} context
- * @param {Map<string, unknown>} fields
+ * @param {{version: number, question: Question}} part
  */
-async function checkPeriod({ head, question, shard, shards }, fields) {
-  const [start, end, headers] = [numberOf(fields, "start"), numberOf(fields, "end"), fields.get("headers")];
-  must(start >= 1 && start <= end && end <= head.size, "the period is not within the checkpoint");
-  const heights = [...new Set([start - 1, start, end - 1, end])].filter((height) => height < head.size);
-  must(Array.isArray(headers) && headers.length === heights.length, "the period has too many or too few headers");
-  /** @type {Record<number, number>} */
-  const times = {};
-  for (const [i, height] of heights.entries()) {
-    /** @type {unknown} */
-    const item = headers[i];
-    mustHave(item, ["header", "block_path"]);
-    const bytes = base64(item.get("header"), "header");
-    const header = parseHeader(bytes);
-    must(
-      header.height === height &&
-        header.ledgerId === ledgerOf(head.origin) &&
-        (await leadsTo(head.root, await leafHash(bytes), height, head.size, hashesOf(item, "block_path"))),
-      `the header of block ${height} is not in the checkpoint`,
-    );
-    times[height] = header.timestamp;
-  }
-  /** @type {(moment: NonNullable<Question["to"]>, bound: number) => boolean} */
-  const fixes = ({ heights: cut, time = 0 }, bound) =>
-    cut
-      ? cut.length === shards && cut[shard] + 1 === bound
-      : (bound === 1 || times[bound - 1] <= time) && (bound === head.size || times[bound] > time);
-  must(question.from ? fixes(question.from, start) : start === 1, "the period does not begin where the question says");
-  must(question.to ? fixes(question.to, end) : end === head.size, "the period does not end where the question says");
-  return { start, end, startTime: times[start - 1], endTime: times[end - 1] };
+export function kindsOf({ version, question: { kind, filters } }) {
+  const isByKind = version >= 4 && kind !== "find" && filters.length === 1 && filters[0][0] === "kind";
+  return isByKind ? filters[0][1].split(",") : undefined;
 }
 
-/** @type {(context: Context, object: unknown) => Promise<string>} Returns the layout's value in hex. */
-async function checkLayout({ head, shard, shards, signers, threshold }, object) {
-  if (shards === 1) {
-    must(object === null, "a single ledger has no layout");
-    return "";
-  }
-  const receipt = receiptUnder(head, object);
-  const { value } = await checkParsed(receipt, signers, threshold);
-  const keys = await parseLayout(receipt);
-  must(
-    value && keys.length === shards && ledgerOf(keys[shard].name) === ledgerOf(head.origin),
-    `the layout does not have this ledger as shard ${shard} of ${shards}`,
-  );
-  return hex(value);
-}
+/** @param {Write} write */
+const kindOf = ({ deleted, previous, header }) =>
+  deleted ? "deleted" : previous && isPresent(previous, header.timestamp) ? "changed" : "added";
+
+/** @type {(period: Period, entry: Proved | null) => boolean} */
+export const isWithin = ({ start, end }, entry) => !!entry && start <= entry.header.height && entry.header.height < end;
 
 /** @type {(context: Context, period: Period) => Map<string, Revision[]>} Returns them by their keys, as binary strings. */
 function checkEntries({ question, revisions }, period) {
@@ -128,7 +93,6 @@ function checkEntries({ question, revisions }, period) {
   for (const entry of revisions) {
     const own = records.get(binaryOf(entry.key)) ?? [];
     const [previous, { height }] = [own.at(-1), entry.header];
-    must(height < period.end, `entry ${entry.sequence} lies behind the period`);
     must(
       question.kind === "find"
         ? !previous && !entry.deleted
@@ -141,20 +105,27 @@ function checkEntries({ question, revisions }, period) {
   return records;
 }
 
-/** @type {(context: Context, period: Period, line: string) => Set<number>} */
-function checkListed({ revisions }, period, line) {
+/** @type {(context: Context, period: Period, line: string, writes: Write[]) => Set<number>} */
+function checkListed(context, period, line, writes) {
   const listed = lineWith(line, "listed").get("listed");
-  const entries = revisions.flatMap((entry) => [entry, entry.erasure]).filter((entry) => isWithin(period, entry));
+  const entries = context.revisions
+    .flatMap((entry) => [entry, entry.erasure])
+    .filter((entry) => isWithin(period, entry));
   const known = new Set(entries.map((entry) => entry?.sequence));
   must(
     Array.isArray(listed) && listed.every((one, i) => known.has(one) && (i === 0 || listed[i - 1] < one)),
     "the file lists an entry that it does not have in the period, or lists it out of order",
   );
-  return new Set(listed);
+  const [sequences, kinds] = [new Set(listed), kindsOf(context)];
+  must(
+    !kinds || writes.every((write) => kinds.includes(kindOf(write)) === sequences.has(write.sequence)),
+    "the listed writes are not those of the kinds that the question names",
+  );
+  return sequences;
 }
 
 /**
- * Returns the number of writes, and how many signers have counted them: 0 if they are too few.
+ * Returns the number of writes, and how many signers have counted them: 0 if they are too few. A stolen key does not count.
  *
  * @type {(context: Context, period: Period, line: string, shown: number) => Promise<{writes: number, signed: number}>}
  */
@@ -170,114 +141,173 @@ async function checkCount({ table, head, question, signers, threshold }, { start
     question.filters.length > 0 ? shown <= writes : shown === writes,
     `the signers count ${writes} writes in the period, but the file has ${shown}`,
   );
-  const keys = (await signedKeys(note, signers)).filter((key) => !key.end || key.end.size >= note.size);
-  const enough = signers.filter((own) => own.some((key) => keys.includes(key))).length >= threshold;
-  return { writes, signed: enough ? await checkSignatures(note, signers, threshold) : 0 };
+  const keys = (await signedKeys(note, signers)).filter(({ end }) => !end || (end.size >= note.size && !end.stolen));
+  const signed = signers.filter((own) => own.some((key) => keys.includes(key))).length;
+  if (signed < threshold) {
+    return { writes, signed: 0 };
+  }
+  await checkSignatures(note, signers, threshold);
+  return { writes, signed };
 }
 
-/**
- * Returns the number of blocks in which the roots prove that the period has no other write: 0 if they do not fit.
- *
- * @type {(context: Context, period: Period, line: string, writes: Revision[], counted?: number) => Promise<number>}
- */
-async function checkRoots({ table, head, shard, shards, signers, threshold }, { start, end }, line, writes, counted) {
-  const roots = lineWith(line, "roots").get("roots");
-  must(Array.isArray(roots) && roots.length === 2, "roots is not a list of two");
-  const rootOf = async (/** @type {unknown} */ object) => {
-    const root = rootIn(await checkParsed(receiptUnder(head, object), signers, threshold), table);
-    must(root.shard === shard && root.shards === shards, "a root comes from another shard");
-    return root;
+/** @type {(context: Context, line: string, name: string) => Promise<[Proved | null, Proved]>} Null is the empty ledger. */
+async function twoEntries({ head, signers, threshold, blocks }, line, name) {
+  const receipts = lineWith(line, name).get(name);
+  must(Array.isArray(receipts) && receipts.length === 2, `${name} is not a list of two`);
+  const entryOf = async (/** @type {unknown} */ object) => {
+    const entry = await checkParsed(receiptUnder(head, object), signers, threshold);
+    blocks.dated(entry.header);
+    blocks.reliesOn(entry.header.height);
+    return entry;
   };
-  const first = roots[0] === null ? { rootBlocks: 1, entries: 0 } : await rootOf(roots[0]);
-  const last = await rootOf(roots[1]);
+  return [receipts[0] === null ? null : await entryOf(receipts[0]), await entryOf(receipts[1])];
+}
+
+/** @type {(context: Context, period: Period, line: string, writes: Write[]) => Promise<Tally>} */
+async function checkRoots(context, { start, end }, line, writes) {
+  const { table, shard, shards } = context;
+  const [first, last] = (await twoEntries(context, line, "roots")).map((entry) => {
+    const root = entry ? rootIn(entry, table) : { rootBlocks: 1, entries: 0, shard, shards };
+    must(root.shard === shard && root.shards === shards, "a root comes from another shard");
+    return { blocks: root.rootBlocks, entries: root.entries };
+  });
+  must(first.blocks <= Math.min(start, last.blocks), "the first root does not precede the period");
   const between = last.entries - first.entries;
-  must(first.rootBlocks <= Math.min(start, last.rootBlocks), "the first root does not precede the period");
+  const fit = between === writes.length && writes.every(({ header }) => header.height < last.blocks);
+  return {
+    ...last,
+    proves: fit ? "writes" : "nothing",
+    atLeast: first.blocks === start && last.blocks <= end ? between : 0,
+  };
+}
+
+/** @type {(entry: Proved, table: string) => {blocks: number, entries: number, keys: number}} */
+function totalsIn({ table: home, key, value }, table) {
   must(
-    first.rootBlocks < start || last.rootBlocks > end || between <= (counted ?? between),
-    `the roots show ${between} writes in the period, but the signers count ${counted}`,
+    home === "_totals" && equal(key.subarray(0, -8), new TextEncoder().encode(`${table}\0`)) && value,
+    `the receipt does not show totals of table ${table}`,
   );
-  const fit = between === writes.length && writes.every(({ header }) => header.height < last.rootBlocks);
-  return fit ? Math.min(last.rootBlocks, end) : 0;
+  const [, blocks, entries, keys] = (TOTALS.exec(utf8(value, "the totals")) ?? []).map(Number);
+  must(
+    blocks === numberAt(key, key.length - 8, 8) && Number.isSafeInteger(entries) && keys <= entries,
+    "the value in the receipt has no totals in a version that this verifier knows",
+  );
+  return { blocks, entries, keys };
 }
 
 /**
- * Checks that each record's entries are its newest ones at some bounds. Returns the positions and separators in the proofs.
+ * Each write brings a new key, or is a correction. So a part with all corrections need not show the new records.
  *
- * @type {(context: Context, records: Map<string, Revision[]>, bounds: number[], lines: string[]) => Promise<string[]>}
+ * @type {(context: Context, period: Period, line: string, writes: Write[]) => Promise<Tally>}
  */
-async function checkStates({ table, head, shard, shards, signers, threshold }, records, bounds, lines) {
+async function checkTotals(context, { start, end }, line, writes) {
+  const [first, last] = (await twoEntries(context, line, "totals")).map((entry) =>
+    entry ? totalsIn(entry, context.table) : { blocks: 1, entries: 0, keys: 0 },
+  );
+  must(first.blocks === start && last.blocks === end, "the totals are not those of the period's bounds");
+  const all = last.entries - first.entries;
+  const corrections = all - (last.keys - first.keys);
+  const shown = writes.filter(({ previous }) => previous).length;
+  must(writes.length <= all && shown <= corrections, "the totals are false: the file has more writes than they allow");
+  const hasAllAsked = shown === corrections && kindsOf(context)?.includes("added") === false;
+  return { ...last, atLeast: all, proves: writes.length === all ? "writes" : hasAllAsked ? "corrections" : "nothing" };
+}
+
+/**
+ * Checks one page of a proof of state in a part.
+ *
+ * @param {import("./evidence.js").Context} context
+ * @param {string[]} lines the page, and the proof that links its checkpoint to that of the part
+ * @param {import("./state.js").Question} asked
+ * @param {ProvedPage} [previous]
+ */
+export async function checkLinkedPage(context, [line, growth = ""], asked, previous) {
+  const { version, head, shard, shards, signers, threshold, blocks } = context;
+  const page = await checkPage(parsePage(line), asked, previous, signers, threshold);
+  const [older, newer] = version >= 4 ? [page.checkpoint, head] : [head, page.checkpoint];
+  await checkGrowth(older, newer, parseGrowth(growth));
+  must(page.shard === shard && page.shards === shards, "a proof of state comes from another shard");
+  blocks.reliesOn(page.rootHeight);
+  return page;
+}
+
+/**
+ * Checks that each record's entries are its newest ones at the bounds of the period.
+ *
+ * @type {(context: Context, period: Period, records: Map<string, Revision[]>, lines: string[]) => Promise<ProvedPage[]>}
+ */
+async function checkStates(context, { start, end }, records, lines) {
+  const { table, question } = context;
+  const bounds = [start > 1 ? start : [], question.filters.length > 0 || question.kind === "find" ? end : []].flat();
   const wanted = [...records.keys()].sort().flatMap((key) => bounds.map((at) => ({ key, at })));
   must(lines.length === 2 * wanted.length, `the answer needs ${wanted.length} proofs of state, with two lines each`);
-  const shown = [];
+  const pages = [];
   for (const [i, { key, at }] of wanted.entries()) {
-    /** @type {import("./state.js").Question} */
-    const asked = { table, kind: "key", key: bytesOf(key), at };
-    const page = await checkPage(parsePage(lines[2 * i]), asked, undefined, signers, threshold);
-    await checkGrowth(head, page.checkpoint, parseGrowth(lines[2 * i + 1]));
-    must(page.shard === shard && page.shards === shards, "a proof of state comes from another shard");
+    const page = await checkLinkedPage(context, lines.slice(2 * i, 2 * i + 2), {
+      table,
+      kind: "key",
+      key: bytesOf(key),
+      at,
+    });
     const earlier = records.get(key)?.filter(({ header }) => header.height < at);
     must(
       page.next === null && page.revisions[0]?.sequence === earlier?.at(-1)?.sequence,
       `a record had another newest entry after block ${at - 1} than the file shows`,
     );
-    shown.push(...page.shown);
+    pages.push(page);
   }
-  return shown;
+  return pages;
+}
+
+/** @type {(context: Context, period: Period, tally: Tally, pages: ProvedPage[], listsAll: boolean) => boolean} */
+function provesAnswer({ version, question }, { start, end }, { proves, blocks, entries }, pages, listsAll) {
+  const knowsRows = question.filters.length === 0 || (version < 4 ? listsAll : !!kindsOf({ version, question }));
+  // An idle table gets no new root. Its old one fits, but says nothing about later blocks.
+  const reaches = blocks >= end || (!question.to && blocks > start);
+  // Otherwise a page rests on the signers' word that the table has not changed since its root.
+  const haveRoots = pages.every((page) => page.rootBlocks >= page.at || page.rootEntries >= entries);
+  return proves !== "nothing" && knowsRows && reaches && haveRoots;
 }
 
 /**
  * Checks one ledger's answer to the question.
  *
  * @param {Context} context
- * @param {Record<"bounds" | "listed" | "count" | "roots" | "states", string[]>} lines
+ * @param {import("./bounds.js").Bounds} period
+ * @param {Record<"listed" | "count" | "roots" | "totals" | "states", string[]>} lines
  */
-export async function checkAnswer(context, lines) {
+export async function checkAnswer(context, period, lines) {
   const { kind, filters } = context.question;
   must(
-    lines.bounds.length === 1 &&
-      lines.listed.length === Number(kind === "log" && filters.length > 0) &&
-      Math.max(lines.count.length, lines.roots.length) <= Number(kind !== "find"),
+    lines.listed.length === Number(kind === "log" && filters.length > 0) &&
+      Math.max(lines.count.length, lines.roots.length + lines.totals.length) <= Number(kind !== "find"),
     "a line is missing, or does not belong to this question",
   );
-  const fields = lineWith(lines.bounds[0], "start", "end", "headers", "layout");
-  const period = await checkPeriod(context, fields);
-  const layout = await checkLayout(context, fields.get("layout"));
+  must(
+    (kindsOf(context) ?? []).every((one) => KINDS.some((known) => known === one)),
+    "the question names an unknown kind of change",
+  );
   const records = checkEntries(context, period);
-  const writes = context.revisions.filter((entry) => isWithin(period, entry));
-  const listed = lines.listed[0] ? checkListed(context, period, lines.listed[0]) : undefined;
+  const writes = [...records.values()]
+    .flatMap((own) => own.map((entry, i) => ({ ...entry, previous: own[i - 1] })))
+    .filter((entry) => isWithin(period, entry));
+  const listed = lines.listed[0] ? checkListed(context, period, lines.listed[0], writes) : undefined;
   const count = lines.count[0] ? await checkCount(context, period, lines.count[0], writes.length) : undefined;
-  const provedBlocks = lines.roots[0] ? await checkRoots(context, period, lines.roots[0], writes, count?.writes) : 0;
-  const bounds = [period.start > 1 ? period.start : [], filters.length > 0 || kind === "find" ? period.end : []].flat();
-  const newest = lines.states.length > 0 || lines.roots.length > 0 || records.size * bounds.length === 0;
-  const shown = newest ? await checkStates(context, records, bounds, lines.states) : [];
+  const [line, checkTally] = lines.roots[0] ? [lines.roots[0], checkRoots] : [lines.totals[0], checkTotals];
+  const tally = line ? await checkTally(context, period, line, writes) : undefined;
+  if (tally) {
+    const shown = `the ledger shows ${tally.atLeast} writes in the period`;
+    must(!count || tally.atLeast <= count.writes, `${shown}, but the signers count ${count?.writes}`);
+    must(filters.length > 0 || tally.atLeast <= writes.length, `${shown}, but the file has ${writes.length}`);
+  }
+  // Without the states, a file with an older value as "before" would be proved.
+  const pages = tally || lines.states.length > 0 ? await checkStates(context, period, records, lines.states) : [];
   const selected = writes.filter(({ sequence }) => listed?.has(sequence) ?? true).length;
-  return { ...period, layout, listed, count, selected, provedBlocks, newest, shown };
-}
-
-/**
- * How well the choice of records is proved.
- *
- * @param {Answer[]} answers of all shards
- * @returns {{word: "unproved" | "filtered" | "counted" | "proved", sentence: string}}
- */
-export function selectionOf(answers) {
-  const signed = Math.min(...answers.map(({ count }) => count?.signed ?? 0));
-  if (signed === 0) {
-    return { word: "unproved", sentence: "The choice of records is not proved: it is the server's word." };
-  }
-  const total = answers.reduce((sum, { count }) => sum + (count?.writes ?? 0), 0);
-  const selected = answers.reduce((sum, answer) => sum + answer.selected, 0);
-  if (selected < total) {
-    const some = `${selected} of ${total} ${total === 1 ? "write" : "writes"}`;
-    return { word: "filtered", sentence: `${some}; that the others do not match is the server's word.` };
-  }
-  const all = ["No write", "The only write"][total] ?? `All ${total} writes`;
-  const counted = `as counted by ${signed} ${signed === 1 ? "signer" : "signers"}`;
-  // An idle table gets no new root. Its old one fits, but says nothing about the period.
-  if (answers.some(({ provedBlocks, end }) => provedBlocks === 0 || (total === 0 && provedBlocks < end))) {
-    return { word: "counted", sentence: `${all}, ${counted}, but not proved.` };
-  }
-  const cut = answers.map(({ provedBlocks }) => provedBlocks - 1).join(".");
-  const later = answers.some(({ provedBlocks, end }) => provedBlocks < end) ? `, and in later blocks ${counted}` : "";
-  return { word: "proved", sentence: `${all}: proved up to block ${cut}${later}.` };
+  // One member can add a false root or false totals. A reader who asks for more signers needs their count too.
+  const isVouched = context.threshold === 1 || !!count?.signed;
+  const coverage =
+    tally && isVouched && provesAnswer(context, period, tally, pages, selected === writes.length)
+      ? context.blocks.coverage(tally.proves, Math.min(tally.blocks, period.end))
+      : context.blocks.coverage("nothing", period.end);
+  return { ...period, listed, count, selected, coverage, shown: pages.flatMap((page) => page.shown) };
 }

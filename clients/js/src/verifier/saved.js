@@ -14,11 +14,14 @@ const SIGNER_NAME = [
   .map((form) => form.source)
   .join("|");
 
-/** The start of a line in a JSON string, and its dash. A code page may have changed the dash, which is not signed. */
-const SIGNATURE_DASH = /((?<!\\)\\n)(?:(?:[-?]|[^ -~]){1,9} |[^ -~]{1,9})/.source;
+/** What a code page leaves of the dash that begins a signature line. The dash is not signed. */
+const DASH = /(?:(?:[-?]|[^ -~]){1,9} |[^ -~]{1,9})/.source;
 
-/** The start of a signature line. Wrapping may have taken its spaces. */
-const SIGNATURE = new RegExp(`${SIGNATURE_DASH} *(${SIGNER_NAME})[ \u00a0]*`, "g");
+/** The start of a signature line in a JSON string. Wrapping may have taken its spaces. */
+const SIGNATURE = new RegExp(String.raw`((?<!\\)\\n)${DASH} *(${SIGNER_NAME})[ \u00a0]*`, "g");
+
+/** The place before the origin and the size of a checkpoint. */
+const NOTE_START = /^(?=[!-~]+\/[0-9a-f]{32}\n\d+\n)/m;
 
 /**
  * The text of a file. A proof begins with ASCII, so UTF-16 needs no mark. Bytes of a code page become U+FFFD.
@@ -54,6 +57,25 @@ export function savedJson(text) {
   const joined = bareLines(text).join("");
   const json = joined.replace(SIGNATURE, "$1\u2014 $2 ");
   return json !== joined || /"table" *: *"[^"\r\n]{0,999}[\r\n]/.test(text) ? withTableOfEntry(json) : json;
+}
+
+/**
+ * The notes of the checkpoints in a text, as they were before they were saved. A text with anything else has none.
+ *
+ * @param {string} text
+ * @returns {string[]}
+ */
+export function savedNotes(text) {
+  const bare = bareLines(text).filter(Boolean).join("\n");
+  if (bare.search(NOTE_START) !== 0) {
+    return [];
+  }
+  return bare.split(NOTE_START).map((note) => {
+    const [signed, ...signatures] = note.split(new RegExp(`\n${DASH}`));
+    const name = new RegExp(`^ *(${SIGNER_NAME})[ \u00a0]*`);
+    const lines = signatures.map((line) => `\u2014 ${line.replaceAll("\n", "").replace(name, "$1 ")}\n`);
+    return `${signed}\n\n${lines.join("")}`;
+  });
 }
 
 /**

@@ -39,6 +39,8 @@ import { leafHash } from "./tree.js";
  * @property {string[]} shown the positions and separators in the proof, also of other keys
  * @property {number} at the page shows the state after this many blocks
  * @property {number} rootBlocks the root covers this many blocks. Later ones rest on the signatures alone
+ * @property {number} rootEntries the table had this many entries in those blocks
+ * @property {number} rootHeight the block that has the root
  * @property {string} ledgerId
  * @property {number} shard
  * @property {number} shards
@@ -155,7 +157,7 @@ export function rootIn({ table: home, key, value }, table) {
  */
 function confirmedRoot(stated, table) {
   const { sequence, checkpoint } = stated;
-  const { hash, rootBlocks, shard, shards } = rootIn(stated, table);
+  const { hash, rootBlocks, entries, shard, shards } = rootIn(stated, table);
   const line = CONFIRMED.exec(checkpoint.text);
   must(line && Number(line[1]) === sequence, "the signers have not confirmed this root");
   const confirmed = Number(line[2]);
@@ -163,7 +165,7 @@ function confirmedRoot(stated, table) {
     rootBlocks <= confirmed && confirmed <= checkpoint.size,
     `the signers confirm ${confirmed} blocks, expected ${rootBlocks} to ${checkpoint.size}`,
   );
-  return { hash, rootBlocks, shard, shards, confirmed };
+  return { hash, rootBlocks, rootEntries: entries, shard, shards, confirmed };
 }
 
 /**
@@ -200,7 +202,7 @@ export async function checkPage({ receipt, next, runs, entries }, question, prev
   const { table, key, kind, atLeast = 0 } = question;
   const asked = await positionsOf(question);
   const stated = await checkParsed(receipt, signers, threshold);
-  const { hash, rootBlocks, shard, shards, confirmed } = confirmedRoot(stated, table);
+  const { hash, rootBlocks, rootEntries, shard, shards, confirmed } = confirmedRoot(stated, table);
   const at = previous?.at ?? question.at ?? (question.cut ? question.cut[shard] + 1 : confirmed);
   must(!question.cut || question.cut.length === shards, `it comes from one of ${shards} shards, unlike the cut`);
   must(
@@ -232,7 +234,21 @@ export async function checkPage({ receipt, next, runs, entries }, question, prev
   );
   const revisions = await Promise.all(found.map((record, i) => checkRevision(entries[i], record, table)));
   const { header, signed, checkpoint } = stated;
-  return { revisions, next, shown, at, rootBlocks, ledgerId: header.ledgerId, shard, shards, signed, checkpoint };
+  const { height: rootHeight, ledgerId } = header;
+  return {
+    revisions,
+    next,
+    shown,
+    at,
+    rootBlocks,
+    rootEntries,
+    rootHeight,
+    ledgerId,
+    shard,
+    shards,
+    signed,
+    checkpoint,
+  };
 }
 
 /**

@@ -2,8 +2,7 @@
 
 import { sumChanges } from "blockdb/src/change-sums.js";
 import { search } from "blockdb/src/find/search.js";
-import { Timeline } from "blockdb/src/timeline.js";
-import { isWithin } from "blockdb/src/verifier/question.js";
+import { causeOf, isPut, rowsOf } from "blockdb/src/verifier/rows.js";
 import { html, nothing } from "lit-html";
 import { authorOf, difference, missingValue, tableOf, unchangedOf, validUntil, whole } from "./records.js";
 import { counted, keyOf, stored, timeOf } from "./values.js";
@@ -14,64 +13,13 @@ import { counted, keyOf, stored, timeOf } from "./values.js";
  * @typedef {import("./records.js").Part} Part
  * @typedef {import("./records.js").Revision} Revision
  * @typedef {import("./records.js").Story} Story
- * @typedef {{kind: string, timestamp: number, author: string, entry: Revision, replaced?: Revision}} Step
- * @typedef {{part: Part, key: Uint8Array, steps: Step[], before?: Revision, after?: Revision}} Row
+ * @typedef {import("blockdb/src/verifier/rows.js").Step} Step
+ * @typedef {import("blockdb/src/verifier/rows.js").Row} Row
  */
 
 const grouped = (/** @type {string} */ decimal) => decimal.replace(/(?<=^-?\d+)(?=(\d{3})+(\.|$))/g, ",");
 const columnName = (/** @type {string} */ name) => stored(name.replace(/^sum\((.*?)(:number)?\)$/s, "Sum of $1"));
 const warning = (/** @type {unknown} */ text) => html`<p class="erasure">${text}</p>`;
-const isPut = (/** @type {Step} */ { kind }) => kind === "added" || kind === "changed";
-
-/** @param {Step} step An expiry has no entry of its own. */
-const causeOf = ({ kind, entry }) => (kind === "erased" ? entry.erasure : kind === "expired" ? null : entry);
-
-/** @type {(story: Story, startTime: number, endTime: number) => Row} The times decide what has expired. */
-function changeOf({ part, revisions }, startTime, endTime) {
-  const period = /** @type {NonNullable<Part["answer"]>} */ (part.answer);
-  /** @type {Timeline<Revision>} */
-  const record = new Timeline();
-  for (const revision of revisions) {
-    const entry = { ...revision, timestamp: revision.header.timestamp };
-    if (isWithin(period, entry)) {
-      record.write(entry);
-    } else {
-      record.begin(entry, !entry.deleted && (entry.expiresAt || Infinity) > startTime);
-    }
-    if (entry.erasure && isWithin(period, entry.erasure)) {
-      record.note("erased", entry, { author: entry.erasure.author, timestamp: entry.erasure.header.timestamp });
-    }
-  }
-  record.expire(endTime);
-  const { key, before, after } = record.change(revisions[0].key);
-  const steps = record.events.map((event) => ({ ...event, replaced: record.replacedBy(event) }));
-  return { part, key, before, after, steps: steps.sort((one, other) => one.timestamp - other.timestamp) };
-}
-
-/** @type {(evidence: Evidence, question: Question, stories: Story[]) => Row[]} One for each record, as in a diff. */
-function changesOf({ parts, made }, { from, to }, stories) {
-  const latest = (/** @type {"startTime" | "endTime"} */ name) =>
-    Math.max(...parts.map(({ answer }) => answer?.[name] ?? 0));
-  const [startTime, endTime] = [from?.time ?? latest("startTime"), to ? (to.time ?? latest("endTime")) : made];
-  return stories.map((story) => changeOf(story, startTime, endTime)).filter(({ steps }) => steps.length > 0);
-}
-
-/** @type {(stories: Story[]) => Row[]} One for each write and erasure, the newest first, as in the activity. */
-function entriesOf(stories) {
-  const rows = stories.flatMap((story) => {
-    const { part, key, steps } = changeOf(story, 0, 0);
-    return steps.flatMap((step) => {
-      const { sequence } = causeOf(step) ?? {};
-      const [before, after] = [
-        step.kind === "erased" ? step.entry : step.replaced,
-        isPut(step) ? step.entry : undefined,
-      ];
-      const isListed = sequence !== undefined && (part.answer?.listed?.has(sequence) ?? true);
-      return isListed ? { part, key, steps: [step], before, after, sequence } : [];
-    });
-  });
-  return rows.sort((one, other) => other.steps[0].timestamp - one.steps[0].timestamp || other.sequence - one.sequence);
-}
 
 /** @type {(part: Part, step: Step) => unknown} */
 function valuesOf(part, step) {
@@ -127,7 +75,7 @@ async function changeSums(rows, sum) {
   const cards = sums.map(
     ({ column, figures }) => html`<h2>${columnName(column)}</h2>
       <dl class="counts sums">
-        ${["Before", "After", "Difference"].map((name, i) => html`<div><dt>${name}</dt><dd>${grouped(figures[i])}</dd></div>`)}
+        ${["Before", "After", "Difference"].map((name, i) => html`<div><dt>${name}</dt><dd>${stored(grouped(figures[i]))}</dd></div>`)}
       </dl>`,
   );
   return html`${cards} ${limitsOfSums(gaps, currencies)}
@@ -144,7 +92,7 @@ async function foundView({ sum, groupBy, filters }, stories) {
   const rows = groups.map(({ values, count }) =>
     [...names.map((name) => values[name] ?? "none"), count]
       .map(String)
-      .map((cell, i) => (isNumber(i) ? html`<b>${grouped(cell)}</b>` : stored(cell))),
+      .map((cell, i) => (isNumber(i) ? html`<b>${stored(grouped(cell))}</b>` : stored(cell))),
   );
   const currencies = new Set(groups.flatMap(({ mixedCurrencies = {} }) => Object.values(mixedCurrencies).flat()));
   const totals = tableOf("Totals", [...names.map(columnName), "Records"], rows, (i) =>
@@ -168,7 +116,7 @@ export async function answerOf(evidence, question, stories) {
   if (kind === "find") {
     return foundView(question, stories);
   }
-  const rows = kind === "log" ? entriesOf(stories) : changesOf(evidence, question, stories);
+  const rows = rowsOf(evidence.parts, question);
   const hasMore = rows.length > 0 && kind === "log" && question.filters.length > 0;
   return html`${sum ? await changeSums(rows, sum) : nothing}
     <h2>${kind === "log" ? counted(rows.length, "entry", "entries") : counted(rows.length, "record")}</h2>

@@ -1,4 +1,4 @@
-// The question of an evidence file in words, and what the file leaves to the server's word.
+// The question of an evidence file in words.
 
 import { base64 } from "blockdb/src/verifier/bytes.js";
 import { KEY_FILTERS } from "blockdb/src/verifier/question.js";
@@ -40,8 +40,8 @@ function momentInWords({ heights, time }) {
 
 /** @type {(evidence: Evidence, question: Question) => [string, unknown][]} */
 export function questionInWords({ parts }, { kind, from, to, filters }) {
-  const newest = parts.map(({ head }) => head.size - 1).join(".");
-  const end = to ? momentInWords(to) : `block ${newest}, the newest when this file was made`;
+  const newest = parts.map(({ end }) => end - 1).join(".");
+  const end = to ? momentInWords(to) : `block ${newest}, because the question names no end`;
   const names = new Map(parts.flatMap((part) => [...part.names]));
   /** @type {(filter: string[]) => [string, unknown]} */
   const inWords = ([name, text]) => {
@@ -55,18 +55,4 @@ export function questionInWords({ parts }, { kind, from, to, filters }) {
     ["Filters", filters.length === 0 && "none"],
     ...filters.map(inWords),
   ];
-}
-
-/** @type {(evidence: Evidence) => string[]} */
-export function serversWordIn({ question, parts }) {
-  return [
-    question && question.kind !== "find" && "That all erasures and expiries are listed.",
-    !question?.to?.heights &&
-      parts.some(({ answer, head }) => answer?.end === head.size) &&
-      "That the ledger had no later block. Compare its state with a checkpoint that somebody else keeps.",
-    question?.filters.length && "That the listed records match the filters.",
-    question?.filters.some(([name]) => name === "where") &&
-      "That the condition could read every value. It skips erased values and other types.",
-    parts.some(({ answer }) => answer?.newest === false) && "That each value was its record’s newest at that moment.",
-  ].flatMap((text) => text || []);
 }

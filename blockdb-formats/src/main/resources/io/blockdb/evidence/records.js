@@ -1,37 +1,19 @@
 // Shows the records of checked evidence: who changed what, and when.
 
 import { differences, VALUE_BYTES_MAX } from "blockdb/src/differences.js";
+import { isWithheld } from "blockdb/src/verifier/rows.js";
 import { parseAuthor, quotedIfUnusual } from "blockdb/verifier";
 import { html, nothing } from "lit-html";
-import { contents, counted, fieldsOf, fieldValue, hexOf, keyOf, stored, timeOf } from "./values.js";
+import { contents, counted, fieldsOf, fieldValue, keyOf, stored, timeOf } from "./values.js";
 
 /**
  * @typedef {import("blockdb/verifier").Evidence} Evidence
  * @typedef {Evidence["parts"][number]} Part
  * @typedef {Part["revisions"][number]} Revision
- * @typedef {{part: Part, revisions: Revision[]}} Story
+ * @typedef {import("blockdb/src/verifier/rows.js").Story} Story
  */
 
 const COLUMNS_MAX = 8;
-
-/**
- * The revisions of each record, in the order of the keys.
- *
- * @param {Evidence} evidence
- */
-export function storiesOf(evidence) {
-  /** @type {Map<string, Story>} */
-  const stories = new Map();
-  for (const part of evidence.parts) {
-    for (const revision of part.revisions) {
-      const key = hexOf(revision.key);
-      const story = stories.get(key) ?? { part, revisions: [] };
-      story.revisions.push(revision);
-      stories.set(key, story);
-    }
-  }
-  return [...stories].sort(([one], [other]) => (one < other ? -1 : 1)).map(([, story]) => story);
-}
 
 /**
  * @param {Part} part
@@ -157,9 +139,6 @@ export function stateOf({ part, revisions }) {
   return last.deleted ? "deleted" : hasExpired(last, part.made) ? "expired" : missing;
 }
 
-/** @param {Revision} revision */
-export const isWithheld = ({ deleted, value, erasure }) => !deleted && !value && !erasure;
-
 /** @param {Story} story */
 export const isUnchanged = (story) => story.revisions.length === 1 && !stateOf(story);
 
@@ -201,7 +180,7 @@ export function unchangedOf(stories, label = "Unchanged records") {
       : [value ? whole(value) : html`<i>${erasure ? "erased" : "withheld"}</i>`]),
     timeOf(header.timestamp).replace(" UTC", ""),
     nameOf(part, author),
-    sequence,
+    stored(String(sequence)),
   ]);
   const head = ["Key", ...(names.length > 0 ? names.map(stored) : ["Value"]), "Written (UTC)", "By", "Entry"];
   const numeric = names.map((name) => all.every((fields) => /^-?\d/.test(fields?.get(name) ?? "0")));

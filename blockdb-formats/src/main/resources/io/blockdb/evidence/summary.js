@@ -1,7 +1,8 @@
 // The summary of checked evidence: how many records it has, their totals, and who has changed what.
 
+import { isWithheld } from "blockdb/src/verifier/rows.js";
 import { html, nothing } from "lit-html";
-import { difference, effectOf, isUnchanged, isWithheld, nameOf, stateOf, tableOf, validUntil } from "./records.js";
+import { difference, effectOf, isUnchanged, nameOf, stateOf, tableOf, validUntil } from "./records.js";
 import { counted, fieldsOf, keyOf, stored, timeOf } from "./values.js";
 
 /**
@@ -47,7 +48,7 @@ function sumOf(amounts, revisions) {
   const sum = amounts.reduce((total, one) => total + one.units * 10n ** BigInt(scale - one.scale), 0n);
   const [size, unit] = [sum < 0 ? -sum : sum, 10n ** BigInt(scale)];
   const fraction = scale > 0 ? "." + String(size % unit).padStart(scale, "0") : "";
-  return html`<b>${amounts.length > 0 ? (sum < 0 ? "-" : "") + (size / unit).toLocaleString("en") + fraction : "none"}</b>
+  return html`<b>${amounts.length > 0 ? stored((sum < 0 ? "-" : "") + (size / unit).toLocaleString("en") + fraction) : "none"}</b>
     <span class="aside">in ${amounts.length < records ? `only ${amounts.length} of ` : ""}${counted(records, "record")}</span>
     ${withheld > 0 ? html`<b>Incomplete: ${counted(withheld, "value")} withheld</b>` : nothing}`;
 }

@@ -5,6 +5,8 @@ import { html, nothing } from "lit-html";
 const SHOWN_CHARACTERS_MAX = 10_000;
 const SHOWN_BYTES_MAX = 256;
 const HIDDEN = /((?![\n\t])[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}])/u;
+/** A number that stands by itself. One with more digits than any amount must still fit on the page. */
+const AMOUNT = /((?<![\w./-])-?\d[\d.,']{0,28}\d(?![\w/-]))/;
 const TOKEN = /"(?:[^"\\]|\\.)*"|[{}[\],:]|[^\s"{}[\],:]+/g;
 
 /** Such as "1 record" or "1,200 records". */
@@ -33,12 +35,16 @@ export function textOf(bytes) {
   }
 }
 
+/** @param {string} text An amount that breaks at the end of a line reads as two. */
+const withWholeAmounts = (text) =>
+  text.split(AMOUNT).map((piece, i) => (i % 2 ? html`<span class="amount">${piece}</span>` : piece));
+
 /** @param {string} text */
 export function stored(text) {
   const code = (/** @type {string} */ one) => (one.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, "0");
   const pieces = text
     .split(HIDDEN)
-    .map((piece, i) => (i % 2 ? html`<span class="code">U+${code(piece)}</span>` : piece));
+    .map((piece, i) => (i % 2 ? html`<span class="code">U+${code(piece)}</span>` : withWholeAmounts(piece)));
   return html`<bdi class="stored">${pieces}</bdi>`;
 }
 

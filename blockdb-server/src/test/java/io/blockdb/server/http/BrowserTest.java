@@ -99,6 +99,7 @@ class BrowserTest {
             browser.evaluate("document.getElementById('result').replaceChildren()");
             browser.press("Tab");
             browser.press("Tab");
+            browser.press("Tab");
             assertEquals("check", browser.evaluate("document.activeElement.id"));
             browser.press("Enter");
             browser.awaitText("Verified:");
@@ -125,7 +126,7 @@ class BrowserTest {
                 Browser browser = new Browser(temp.resolve("browser"))) {
             server.post("/api/v1/put", "{\"key\":\"early\",\"value\":\"v\"}");
             String receipt = server.get("/api/v1/receipt/early").body();
-            String evidence = server.get("/api/v1/evidence?key=early").body();
+            String evidence = server.get("/api/v1/evidence?key=early&version=4").body();
             server.post("/api/v1/put", "{\"key\":\"late\",\"value\":\"v\"}");
             String[] end =
                     server.get("/api/v1/ledger/checkpoint?at_least=3").body().split("\n", -1);
@@ -144,14 +145,14 @@ class BrowserTest {
             browser.open("http://127.0.0.1:" + server.port() + "/check");
             browser.choose("#key-file", Files.writeString(temp.resolve("list"), list));
             browser.choose("#receipt-file", Files.writeString(temp.resolve("receipt"), receipt));
-            browser.awaitText("Proved only in part");
+            browser.awaitText("Open: this rests on the word of a retired key");
             look(browser, "check-retired");
             browser.choose("#receipt-file", proof);
             browser.awaitText("Verified: This value");
             browser.choose("#receipt-file", Files.writeString(temp.resolve("evidence"), evidence));
-            browser.awaitText("there is no consistency proof");
-            browser.choose("#receipt-file", proof);
-            browser.awaitText("has signed a seal");
+            browser.awaitText("has been retired since");
+            browser.evaluate("document.querySelector('#kept button').click()");
+            browser.awaitText("ask the owner for the consistency proof");
             assertEquals(List.of(), browser.complaints());
         }
     }

@@ -107,7 +107,12 @@ class EvidenceBrowserTest {
         try (RunningServer server = new RunningServer(temp.resolve("db"));
                 Browser browser = new Browser(temp.resolve("browser"))) {
             browser.open(saved(proved).toUri().toString());
-            shows(browser, "valid", "Nothing is missing.", "can lie about its own check", Evidence.fingerprint(key));
+            shows(
+                    browser,
+                    "valid",
+                    "every write up to block",
+                    "can lie about its own check",
+                    Evidence.fingerprint(key));
             shows(browser, "valid", change, "b" + MARKUP, "pay U+202E021", "ff 00", "{\"twice\":1,\"twice\":2}");
             shows(browser, "valid", "Value erased by eve", "she asked");
             shows(browser, "valid", "9,007,199,254,740,993 in only 1 of 5 records", "Unchanged records");
@@ -117,14 +122,14 @@ class EvidenceBrowserTest {
             shows(
                     browser,
                     "doubtful",
-                    "but withholds 1 value",
+                    "1 value withheld without an erasure",
                     "Incomplete: 1 value withheld",
                     "proves no erasure of it");
             assertEquals(
                     "withheld,erased",
                     browser.evaluate("[...document.querySelectorAll('.state')].map((one) => one.textContent).join()"));
             browser.open(saved(unproved).toUri().toString());
-            shows(browser, "valid", "Not proved: that nothing is missing.");
+            shows(browser, "partly", "Signed: pay", "the server has chosen the records");
             for (String changed : List.of(
                     proved.replace("740993", "740994"),
                     unproved.replaceFirst("(?m)^\\{\"record\":\"c\".*\n", ""),
@@ -140,13 +145,13 @@ class EvidenceBrowserTest {
             browser.open("http://127.0.0.1:" + server.port() + "/check");
             browser.choose("#key-file", saved(key.toString()));
             browser.choose("#receipt-file", saved(proved));
-            shows(browser, "valid", "The page is genuine.", change);
+            shows(browser, "valid", "give a checkpoint of block", change);
             browser.choose("#receipt-file", saved(script.replace("<main>", "<main>All is paid")));
             shows(browser, "invalid", "the file was changed after it was made", change);
             assertFalse(
                     (Boolean) browser.evaluate("'ran' in window || document.body.innerText.includes('All is paid')"));
             browser.choose("#receipt-file", saved(ofAnotherRelease));
-            shows(browser, "doubtful", "own page is not checked.", change);
+            shows(browser, "doubtful", "own page is unknown.", change);
             browser.choose("#receipt-file", saved(proved.replace("<main>", second + "<main>")));
             shows(browser, "invalid", "two data blocks");
         }

@@ -1,16 +1,20 @@
-// The page that checks an evidence file, a receipt or a bundle, with keys that the user gives.
+// The page that checks an evidence file, a receipt or a bundle, with keys and checkpoints that the user gives.
 
-import { failureOf, reportOf } from "blockdb/report";
+import { agreementOf, failureOf, reportOf, stored } from "blockdb/report";
 import {
   checkBundle,
   checkEvidence,
   checkReceipt,
+  compareKept,
   forThePast,
   isBundle,
   keysIn,
+  parseCheckpoint,
   parseGrowths,
   parseSigners,
+  Refused,
   savedJson,
+  savedNotes,
   savedText,
   Unreadable,
 } from "blockdb/verifier";
@@ -27,14 +31,18 @@ const example = proofField.placeholder;
 /** The text of the evidence file that was chosen. It is too long for the field, and must not be changed. */
 let evidenceFile = "";
 
-/** The output of prove-consistency, for what a retired key has signed. It is chosen as a second file. */
-let consistency = "";
+/** @type {Map<string, import("blockdb/src/verifier/kept.js").Kept & {name: string}>} The optional files, by their texts. */
+const keptFiles = new Map();
 
 /** Counts the changes of the result, so that a slow check cannot replace a later one. */
 let turn = 0;
 
 const isHtml = (/** @type {string} */ text) => /^\s*</.test(text);
 const isGrowth = (/** @type {string} */ text) => /^[>\s]*\{"old_size"/.test(text);
+const isKept = (/** @type {string} */ text) => isGrowth(text) || savedNotes(text).length > 0;
+
+/** @param {string} text A key begins with neither a brace nor a tag. */
+const isProof = (text) => /^[>\s]*[{<]/.test(text);
 
 /** @param {unknown} [view] */
 function show(view) {
@@ -47,11 +55,6 @@ function show(view) {
 
 /** @type {(text: string, name: string) => void} */
 function putProof(text, name) {
-  if (isGrowth(text)) {
-    consistency = text;
-    return;
-  }
-  consistency = "";
   evidenceFile = isHtml(text) ? text : "";
   proofField.value = evidenceFile ? "" : text.trim();
   proofField.placeholder = evidenceFile ? `Evidence file ${name}` : example;
@@ -64,8 +67,40 @@ function putKey(text) {
   keysChanged();
 }
 
-/** @type {typeof putProof} Puts a text where it belongs: a key begins with neither a brace nor a tag. */
-const place = (text, name) => (/^[>\s]*[{<]/.test(text) ? putProof(text, name) : putKey(text));
+/** @type {typeof putProof} */
+function putKept(text, name) {
+  if (!isKept(text)) {
+    throw new Unreadable(`${name} is neither a checkpoint nor a consistency proof`);
+  }
+  try {
+    const proofs = isGrowth(text) ? parseGrowths(savedJson(text)) : [];
+    keptFiles.set(text, { name, proofs, checkpoints: savedNotes(text).map(parseCheckpoint) });
+  } catch (problem) {
+    throw problem instanceof Refused ? new Unreadable(`${name} is damaged: ${problem.message}`) : problem;
+  }
+  listKept();
+}
+
+function listKept() {
+  const remove = (/** @type {string} */ text) => {
+    keptFiles.delete(text);
+    listKept();
+    checkIfReady();
+  };
+  const items = [...keptFiles].map(
+    ([text, { name, checkpoints }]) => html`<li class="row">
+      ${stored(name)}
+      <span class="quiet">${checkpoints.length > 0 ? `checkpoint of block ${checkpoints.map(({ size }) => size - 1).join(", ")}` : "consistency proof"}</span>
+      <button type="button" aria-label="Remove ${name}" @click=${() => remove(text)}>Remove</button>
+    </li>`,
+  );
+  render(items, part("kept"));
+}
+
+const checkIfReady = () => ((evidenceFile || proofField.value) && keyField.value ? check() : show());
+
+/** @type {typeof putProof} Puts a dropped text where it belongs. */
+const place = (text, name) => (isProof(text) ? putProof(text, name) : putKey(text));
 
 /**
  * @param {File[]} files
@@ -82,13 +117,15 @@ async function take(files, put) {
       }
       texts.push([savedText(new Uint8Array(await file.arrayBuffer())), file.name]);
     }
-    // A new proof drops the consistency proof of the one before.
-    for (const [text, name] of texts.sort(([one], [other]) => Number(isGrowth(one)) - Number(isGrowth(other)))) {
-      put(text, name);
+    // Otherwise the verdict on the last one would seem to be about all.
+    const others = texts.filter(([text]) => !isKept(text));
+    if (new Set(others.map(([text]) => isProof(text))).size < others.length) {
+      throw new Unreadable("give one file to check and one file of keys at a time");
     }
-    if ((evidenceFile || proofField.value) && keyField.value) {
-      await check();
+    for (const [text, name] of texts) {
+      (isKept(text) ? putKept : put)(text, name);
     }
+    await checkIfReady();
   } catch (problem) {
     show(failureOf(problem, "h2"));
   }
@@ -124,36 +161,44 @@ async function checked() {
   if (text.trim() === "") {
     throw new Unreadable("there is no file yet. Choose one, or paste a receipt");
   }
-  /** @type {Set<string>} */
+  const files = [...keptFiles.values()];
+  const kept = { checkpoints: files.flatMap((file) => file.checkpoints), proofs: files.flatMap((file) => file.proofs) };
+  /** @type {Set<string>} What retired keys leave open. */
   const unproved = new Set();
-  const signers = await trusted(unproved).catch((problem) => {
+  const given = await trusted().catch((problem) => {
     throw new Unreadable(problem.message);
   });
+  const signers = forThePast(given, { proofs: async () => kept.proofs, unproved });
   const needed = Number(threshold.value);
   if (isHtml(text)) {
-    const evidence = await checkEvidence(text, signers, needed);
-    const known = part("known-pages").getAttribute("content")?.split(" ").includes(evidence.page) ? "this release" : "sealed";
-    const page = evidence.foundPage === evidence.page ? known : "changed";
-    return reportOf(evidence, page, page === "changed" ? undefined : doubtOf(unproved));
+    const evidence = await checkEvidence(text, signers, needed, kept);
+    const isKnown = part("known-pages").getAttribute("content")?.split(" ").includes(evidence.page);
+    return reportOf(evidence, evidence.foundPage !== evidence.page ? "changed" : isKnown ? "release" : "foreign");
   }
   const json = savedJson(text);
-  return isBundle(json)
-    ? transactionOf(await checkBundle(json, signers, needed), doubtOf(unproved))
-    : receiptOf(await checkReceipt(json, signers, needed), doubtOf(unproved));
+  if (isBundle(json)) {
+    if (kept.checkpoints.length > 0) {
+      throw new Unreadable(
+        "only an evidence file or a receipt can be compared with a checkpoint. Remove the checkpoint",
+      );
+    }
+    return transactionOf(await checkBundle(json, signers, needed), doubtOf(unproved));
+  }
+  const receipt = await checkReceipt(json, signers, needed);
+  const [agreement] = agreementOf(await compareKept([receipt.checkpoint], kept, signers, needed));
+  return receiptOf(receipt, doubtOf(unproved), agreement);
 }
 
-/** @param {Set<string>} unproved gets what retired keys leave open */
-async function trusted(unproved) {
+async function trusted() {
   const keys = keysIn(keyField.value);
   if (keys.length === 0) {
     throw new Unreadable("there is no public key yet. Nothing can be proved without it");
   }
-  const proofs = consistency ? parseGrowths(savedJson(consistency)) : [];
-  return forThePast(await parseSigners(keys), { proofs: async () => proofs, unproved });
+  return parseSigners(keys);
 }
 
 /**
- * What replaces the verdict if the file rests on a retired key.
+ * What replaces the verdict on a receipt or a bundle that rests on a retired key.
  *
  * @param {Set<string>} unproved
  */
@@ -161,11 +206,11 @@ function doubtOf(unproved) {
   return unproved.size === 0
     ? undefined
     : html`<section class="outcome doubtful" role="status">
-        <h2>Proved only in part: this rests on the word of a retired key</h2>
+        <h2>Open: this rests on the word of a retired key</h2>
         ${[...unproved].map((reason) => html`<p>The ${reason}.</p>`)}
         <p>
-          Ask the owner for a new file. A missing consistency proof is the output of
-          <code>blockdb-cli prove-consistency --from FILE --to KEY_LIST</code>: choose it as a second file.
+          Ask the owner for a new file, or for the output of
+          <code>blockdb-cli prove-consistency --from FILE --to KEY_LIST</code>, and add that above.
         </p>
       </section>`;
 }
@@ -195,6 +240,7 @@ for (const field of [proofField, keyField, threshold]) {
 for (const [chooser, put] of /** @type {const} */ ([
   [part("receipt-file"), putProof],
   [part("key-file"), putKey],
+  [part("kept-file"), putKept],
 ])) {
   chooser.addEventListener("change", () => {
     take([...(chooser.files ?? [])], put);
@@ -213,8 +259,7 @@ addEventListener("drop", (event) => {
   if (files.length > 0) {
     take(files, place);
   } else {
-    show();
-    place(event.dataTransfer?.getData("text") ?? "", "");
+    take([new File([event.dataTransfer?.getData("text") ?? ""], "Dropped text")], place);
   }
 });
 if (!globalThis.crypto?.subtle) {

@@ -42,8 +42,9 @@ function shown(proved, limits, facts, doubt) {
 /**
  * @param {Proved} proved
  * @param {unknown} doubt replaces the verdict
+ * @param {unknown} agreement with the reader's checkpoint, if there is one
  */
-export function receiptOf(proved, doubt) {
+export function receiptOf(proved, doubt, agreement) {
   const { header, checkpoint, value } = proved;
   const put =
     value === null
@@ -63,6 +64,7 @@ export function receiptOf(proved, doubt) {
       ["Batch", proved.joined && "the next entry of the block was written together with this one"],
       ["Ledger", checkpoint.origin],
       ["Signed", signedBy(proved.signed)],
+      ["History", agreement],
     ],
     doubt,
   );

@@ -1,9 +1,10 @@
 // Saves evidence files.
 
-import { evidenceRequest } from "./client/evidence.js";
+import { evidenceRequest, inNewestVersion } from "./client/evidence.js";
 import { OutcomeUnknownError } from "./client/index.js";
-import { html } from "./lit/lit-html.js";
-import { action, download, selectField, stored, submitted } from "./parts.js";
+import { CLAIMS } from "./client/verifier/verdict.js";
+import { html, nothing } from "./lit/lit-html.js";
+import { action, download, facts, notice, selectField, stored, submitted } from "./parts.js";
 import { SEARCH_TIMEOUT } from "./server.js";
 import { counted } from "./text.js";
 
@@ -43,19 +44,16 @@ function choice(page, selection, label, make) {
 function offerUnchecked(page, selection) {
   const { key, prefix, question } = selection;
   const file = (/** @type {boolean} */ complete) => () =>
-    page.db
-      .requestText("evidence", {
-        ...evidenceRequest({ ...selection, withoutCompleteness: !complete }).request,
-        timeout: SEARCH_TIMEOUT,
-        signal: page.signal,
-      })
+    inNewestVersion(evidenceRequest({ ...selection, withoutCompleteness: !complete }).request, (request) =>
+      page.db.requestText("evidence", { ...request, timeout: SEARCH_TIMEOUT, signal: page.signal }),
+    )
       // The client takes each POST for a write, but this one has no outcome to worry about.
       .catch((error) => Promise.reject(error instanceof OutcomeUnknownError ? error.cause : error));
   page.dialog(
     "This page cannot check the file",
     html`<p>
         Browsers check no proofs on a page from plain HTTP. The saved file checks itself when you open it. To be sure, give it
-        to <code>blockdb-cli check</code> with the owner’s key.
+        to <code>check.html</code> with the owner’s key.
       </p>
       ${
         key || prefix || question
@@ -69,33 +67,41 @@ function offerUnchecked(page, selection) {
   );
 }
 
+const TONES = /** @type {const} */ ({ tick: "good", signed: "info", old: "info", open: "warn" });
+
 /**
- * The browser saves a file only if it passes the check with the client's keys and checkpoints. If it shows keys of other records,
- * the user decides first.
+ * The browser offers a file only if it passes the check with the client's keys and checkpoints. The user first sees its verdict,
+ * and the keys of other records that it shows.
  *
  * @param {Page} page
  * @param {Selection} selection
  */
 async function offer(page, selection) {
-  const { receipts } = await page.trust();
-  const asked = { ...selection, signal: page.signal };
-  const { html: file, revealedKeys } = await receipts.evidenceFile(asked);
-  if (revealedKeys.length === 0) {
-    return save(selection, file);
-  }
+  const { receipts, pinned } = await page.trust();
+  const { html: file, verdict, revealedKeys } = await receipts.evidenceFile({ ...selection, signal: page.signal });
+  const { mark, headline, claims } = verdict;
+  const withoutProof = () => {
+    page.closeDialog();
+    page.act("Save evidence", () => offer(page, { ...selection, withoutCompleteness: true }));
+  };
+  const reveals = revealedKeys.length > 0;
+  const revealed = html`<h3>This file names other records</h3>
+    <p>
+      Its proof shows ${counted(revealedKeys.length, "key")} of other records, wholly or in part, but none of their values.
+      Without the proof, Complete is only signed.
+    </p>
+    <ul class="revealed">
+      ${revealedKeys.map(({ key, whole }) => html`<li><code>${stored(key)}${whole ? "" : "…"}</code></li>`)}
+    </ul>`;
   page.dialog(
-    "This file names other records",
-    html`<p>
-        ${selection.question ? "Its proof that no value is outdated" : "Its proof that nothing is missing"} shows ${counted(revealedKeys.length, "key")} of other records, wholly or in part.
-        Whoever gets the file can read these keys. It has none of their values.
-      </p>
-      <ul class="revealed">
-        ${revealedKeys.map(({ key, whole }) => html`<li><code>${stored(key)}${whole ? "" : "…"}</code></li>`)}
-      </ul>
-      <p>Without that proof the file names no other record. Then only the server’s signature says that nothing is missing.</p>
+    "The file will get this verdict",
+    html`${notice(TONES[mark], html`<strong>${stored(headline.replace(/^✓ /, ""), 2000)}</strong>`)}
+      ${facts(CLAIMS.map(([id, name]) => [name, html`<strong>${claims[id].word}</strong><p>${claims[id].text}</p>`]))}
+      ${pinned ? nothing : html`<p class="soft">This check has used the server’s key, because you have pinned none.</p>`}
+      ${reveals ? revealed : nothing}
       <p class="row">
-        ${choice(page, selection, "Save with the proof", () => file)}
-        ${choice(page, selection, "Save without the proof", () => receipts.evidence({ ...asked, withoutCompleteness: true }))}
+        ${choice(page, selection, reveals ? "Save with the proof" : "Save the file", () => file)}
+        ${reveals ? html`<button type="button" @click=${withoutProof}>Leave out the proof</button>` : nothing}
       </p>`,
   );
 }
@@ -136,7 +142,7 @@ export function evidenceOfTablesButton(page, question, tables) {
       "table",
       tables.map((name) => [name]),
     )}
-    <p><button class="send">Save the file</button></p>
+    <p><button class="send">Make the file</button></p>
   </form>`;
   return action(page, "Save evidence", () => page.dialog("Save evidence", form), { sign: "save", primary: true });
 }

@@ -36,7 +36,8 @@ export const icon = (name) =>
  */
 export function stored(text, length = 300) {
   const shown = typeof text === "string" ? text : textOrHex(text);
-  return html`<bdi class="stored">${visible(shortened(shown, length))}</bdi>`;
+  const isAmount = /^(\D{1,4})?\d[\d.,']{0,29}(\D{1,4})?$/.test(shown);
+  return html`<bdi class=${isAmount ? "stored amount" : "stored"}>${visible(shortened(shown, length))}</bdi>`;
 }
 
 /**

@@ -1,0 +1,76 @@
+// An auditor has only check.html from the distribution, and gets honest and wrong files.
+
+import assert from "node:assert/strict";
+import { cp, readFile, writeFile } from "node:fs/promises";
+import { test } from "node:test";
+import { pathToFileURL } from "node:url";
+import { mustBeAccessible, tab } from "./browser.js";
+import { bin, cli, single, work } from "./servers.js";
+
+const at = (/** @type {string} */ name) => `${work}/audit-${name}`;
+const run = (/** @type {string} */ directory, /** @type {string} */ line) =>
+  cli(["-d", at(directory), ...line.split(" ")]);
+
+/** @type {(name: string, line: string) => Promise<void>} Saves an output of the true database, as Windows does. */
+const keep = async (name, line) =>
+  writeFile(at(name), `\ufeff${await run("db", line)}\n`.replaceAll("\n", "\r\n"), "utf16le");
+
+/** The books are closed and copied. Then a payment is raised, and one copy gets a harmless change instead. */
+async function makeFiles() {
+  const payment = (/** @type {number} */ total) =>
+    `put p1 ${JSON.stringify({ total, net: 98765432.19, note: "long".repeat(200) })} --table payments`;
+  await run("db", "table create payments --policy versioned --proved");
+  await run("db", payment(120));
+  await keep("closing", "checkpoint --roots");
+  await keep("keys", "key list");
+  await run("db", `evidence --table payments --output ${at("whole")}`);
+  const evidence = `evidence --table payments --from ${new Date().toISOString()} --output`;
+  await cp(at("db"), at("copy"), { recursive: true });
+  await Promise.all([run("db", payment(120_005)), run("copy", payment(125))]);
+  await Promise.all([run("db", `${evidence} ${at("honest")}`), run("copy", `${evidence} ${at("prepared")}`)]);
+  await keep("growth", `prove-consistency --from ${at("closing")} --to ${at("honest")}`);
+  await keep("live", "checkpoint");
+  await writeFile(at("edited"), (await readFile(at("honest"), "utf8")).replace(":120005", ":120"));
+}
+
+test("check.html takes a file, keys and checkpoints from the disk, and makes no request", async (t) => {
+  await makeFiles();
+  const page = await tab(t, await single);
+  const address = pathToFileURL(`${bin}/../check.html`).href;
+  /** @type {Set<string>} */
+  const requests = new Set();
+  page.on("request", (sent) => requests.add(sent.url()));
+  /** @type {(file: string, ...kept: string[]) => Promise<string>} */
+  const verdict = async (file, ...kept) => {
+    await page.goto(address);
+    const files = await Promise.all(
+      [file, "keys", ...kept].map(async (name) => ({ name, text: await readFile(at(name), "latin1") })),
+    );
+    await page.evaluate((all) => {
+      const dataTransfer = new DataTransfer();
+      for (const { name, text } of all) {
+        dataTransfer.items.add(new File([Uint8Array.from(text, (byte) => byte.charCodeAt(0))], name));
+      }
+      dispatchEvent(new DragEvent("drop", { dataTransfer }));
+    }, files);
+    return (await page.locator(".outcome").innerText()).replace(/\s+/g, " ");
+  };
+  assert.match(
+    await verdict("honest"),
+    /^payments, from .*: 1 changed Genuine proved .* Complete proved .* Recorded signed .* Not rewritten open/,
+  );
+  assert.match(await verdict("honest", "closing"), /^This could not be checked: .* needs a consistency proof/);
+  assert.match(await verdict("honest", "closing", "growth"), /Not rewritten open .* agrees with your checkpoint/);
+  assert.match(await verdict("honest", "closing", "growth", "live"), /Not rewritten proved/);
+  await mustBeAccessible(page, "check.html");
+  assert.match(await verdict("prepared", "live"), /^Not valid: the file contradicts your checkpoint/);
+  assert.match(await verdict("edited"), /^Not valid: /);
+  assert.match(await verdict("edited", "honest"), /one file to check .* at a time/);
+
+  await verdict("whole");
+  await page.emulateMedia({ media: "print" });
+  await page.setViewportSize({ width: 670, height: 900 });
+  const amounts = page.getByText(/^98,?765,?432\.19$/);
+  assert.deepEqual(await amounts.evaluateAll((all) => all.map((one) => one.getClientRects().length)), [1, 1, 1]);
+  assert.deepEqual([...requests], [address]);
+});

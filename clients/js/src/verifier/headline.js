@@ -1,0 +1,66 @@
+// What an evidence file is about, and between which dates its evidence speaks.
+
+import { KINDS } from "./question.js";
+import { rowsOf, storiesOf } from "./rows.js";
+
+/**
+ * @typedef {import("./evidence.js").Part} Part
+ * @typedef {import("./question.js").Question["to"] | undefined} Moment
+ * @typedef {ReturnType<typeof datesOf>} Dates
+ */
+
+/** @param {number} micros since the Unix epoch */
+export const date = (micros) => new Date(Math.floor(micros / 1000)).toISOString().slice(0, 16).replace("T", " ");
+
+/** @type {(number: number, noun: string) => string} It has no separators, so that all checkers print the same. */
+export const count = (number, noun) => `${number} ${number === 1 ? noun : `${noun.replace(/y$/, "ie")}s`}`;
+
+/** @param {Moment} moment */
+const timeAlone = (moment) => (moment?.heights ? undefined : moment?.time);
+
+/**
+ * `reach` is the time that every ledger is shown to have reached. An old copy `endsEarly`: before a time of the question.
+ *
+ * @param {Part[]} parts
+ */
+export function datesOf(parts) {
+  const [{ question, recording, made }] = parts;
+  /** @type {(moment: Moment, ofBlock: "startTime" | "endTime") => number} */
+  const timeOf = (moment, ofBlock) =>
+    timeAlone(moment) ?? Math.max(...parts.map(({ answer }) => answer?.[ofBlock] ?? 0));
+  const loaded = question?.kind === "find" ? null : recording?.loaded || null;
+  const reach = Math.min(...parts.map(({ coverage }) => coverage.reach));
+  return {
+    from: question?.from ? timeOf(question.from, "startTime") : loaded,
+    until: Math.min(question?.to ? timeOf(question.to, "endTime") : made, reach, recording?.reached || Infinity),
+    reach,
+    endsEarly: reach < (timeAlone(question?.to ?? question?.from) ?? 0),
+  };
+}
+
+/** @param {Part[]} parts */
+function resultOf(parts) {
+  const [{ question }] = parts;
+  if (!question || question.kind === "find") {
+    const records = count(storiesOf(parts).length, "record");
+    return question ? records : `${count(parts.flatMap((part) => part.revisions).length, "entry")} of ${records}`;
+  }
+  const rows = rowsOf(parts, question);
+  const numbers = KINDS.map((kind) => rows.filter((row) => row.kind === kind).length);
+  return KINDS.flatMap((kind, i) => (numbers[i] > 0 ? `${numbers[i]} ${kind}` : [])).join(", ") || "no change";
+}
+
+/** @type {(part: Part, dates: Dates) => string} */
+function periodOf({ question }, { from, until }) {
+  return from === null
+    ? `${question?.kind === "find" ? "at" : "until"} ${date(until)}`
+    : `${question?.from ? "from" : "from its initial load at"} ${date(from)} until ${date(until)}`;
+}
+
+/** @type {(parts: Part[], dates: Dates) => string} The headline without its mark. */
+export function subjectOf(parts, dates) {
+  const [{ table, question, key, oneKey }] = parts;
+  const filters = question?.filters.map(([name]) => name) ?? (key.length === 0 ? [] : [oneKey ? "key" : "prefix"]);
+  const period = dates.until === 0 ? "" : `, ${periodOf(parts[0], dates)} UTC`;
+  return `${table}${period}: ${resultOf(parts)}${filters.length > 0 ? ` (filtered by ${filters.join(", ")})` : ""}`;
+}

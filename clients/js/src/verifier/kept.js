@@ -1,0 +1,51 @@
+// Compares the checkpoints of a file with those that its reader has got from elsewhere.
+
+import { checkSignatures } from "./checkpoint.js";
+import { must, Refused, Unreadable } from "./refused.js";
+import { growsInto } from "./tree.js";
+
+/**
+ * @typedef {import("./checkpoint.js").Checkpoint} Checkpoint
+ * @typedef {object} Kept
+ * @property {Checkpoint[]} checkpoints
+ * @property {ReturnType<typeof import("./checkpoint.js").parseGrowths>} proofs link them to the file's, if the sizes differ
+ */
+
+/**
+ * Returns, for each head, how many of its blocks agree with a kept checkpoint. Throws Refused if one belongs to another history,
+ * and Unreadable if its consistency proof is missing.
+ *
+ * @param {Checkpoint[]} heads checked, and one for each ledger
+ * @param {Kept} kept
+ * @param {import("./checkpoint.js").Key[][]} signers
+ * @param {number} threshold
+ */
+export async function compareKept(heads, { checkpoints, proofs }, signers, threshold) {
+  const covered = heads.map(() => 0);
+  const withoutEnds = signers.map((keys) => keys.map((key) => ({ ...key, end: undefined })));
+  for (const checkpoint of checkpoints) {
+    const yours = `your checkpoint of block ${checkpoint.size - 1}`;
+    const at = heads.findIndex(({ origin }) => origin === checkpoint.origin);
+    must(at >= 0, `${yours} belongs to another ledger, ${checkpoint.origin}`);
+    const isOlder = checkpoint.size <= heads[at].size;
+    // The file's own checkpoint vouches for an older one, whoever has signed that.
+    await checkSignatures(checkpoint, isOlder ? withoutEnds : signers, threshold).catch((problem) => {
+      throw problem instanceof Refused ? new Refused(`${yours}: ${problem.message}`) : problem;
+    });
+    const [older, newer] = isOlder ? [checkpoint, heads[at]] : [heads[at], checkpoint];
+    const fitting = proofs.filter(({ from, to }) => from === older.size && to === newer.size);
+    const paths = older.size === newer.size ? [[]] : fitting.map(({ path }) => path);
+    if (paths.length === 0) {
+      const options = isOlder ? "--from CHECKPOINT --to FILE" : "--from FILE --to CHECKPOINT";
+      throw new Unreadable(
+        `${yours} needs a consistency proof. Ask the owner for the output of 'blockdb-cli prove-consistency ${options}'`,
+      );
+    }
+    must(
+      (await Promise.all(paths.map((path) => growsInto(older, newer, path)))).includes(true),
+      `the file contradicts ${yours}. The history was rewritten${older.size < newer.size ? ", or the consistency proof is wrong" : ""}`,
+    );
+    covered[at] = Math.max(covered[at], older.size);
+  }
+  return covered;
+}

@@ -1,0 +1,194 @@
+// Decides the four claims of a valid evidence file, as docs/verdict.md specifies. Every display prints the result of verdictOf,
+// and adds no judgement of its own. A claim is open until evidence establishes it.
+
+import { count, date, datesOf, subjectOf } from "./headline.js";
+import { CAUSES, SOURCES } from "./recording.js";
+import { isWithheld } from "./rows.js";
+
+/**
+ * @typedef {import("./evidence.js").Part} Part
+ * @typedef {import("./headline.js").Dates} Dates
+ * @typedef {keyof typeof REASONS} Reason
+ * @typedef {[Reason, ...(string | number)[]] | false} Finding a reason and the details of its text; false if it does not apply
+ * @typedef {{word: "proved" | "signed" | "open", reasons: Reason[], text: string}} Claim
+ * @typedef {Record<"unlinked" | "retired" | "stolen", Finding>} KeyFindings
+ */
+
+/**
+ * @typedef {object} EvidenceVerdict
+ * @property {keyof typeof MARKS} mark the first three claims in one word
+ * @property {string} headline
+ * @property {number | null} from the claims hold after this time, in microseconds; null for the beginning
+ * @property {number} until they hold up to this time; 0 if the file shows none
+ * @property {Record<(typeof CLAIMS)[number][0], Claim>} claims
+ */
+
+/** The claims in their order, with their names for people. */
+export const CLAIMS = /** @type {const} */ ([
+  ["genuine", "Genuine"],
+  ["complete", "Complete"],
+  ["recorded", "Recorded"],
+  ["not_rewritten", "Not rewritten"],
+]);
+
+/** What no file proves. A display says it once, at its end. */
+export const LIMITS =
+  "The names of authors, the work of filters and the date of the file are the server's word." +
+  " The file says nothing about later writes, and its shards may show different moments.";
+
+const MARKS = { tick: "✓", signed: "Signed:", old: "Valid, but its format does not tell of breaks:", open: "Open:" };
+
+/** The best word that a claim with each reason can have, and the text. */
+const REASONS = {
+  receipts: ["proved", "%s"],
+  writes: ["proved", "every write up to block %s"],
+  corrections: ["proved", "every write to an existing record up to block %s"],
+  erasures: ["proved", "erasures and expiries are signed"],
+  checkpoint: ["proved", "your checkpoint or witness covers block %s"],
+  counted: ["signed", "%s of %s, as counted by %s"],
+  sealed: ["signed", "the server has chosen the records"],
+  unbroken: ["signed", "%swithout a break until %s"],
+  filtered: ["signed", "for a proof, ask for all changes of a period, without a filter"],
+  "no-totals": ["signed", "for a proof, ask an admin for a new file of a proved table"],
+  retired: ["signed", "key %s has been retired since"],
+  withheld: ["open", "%s withheld without an erasure: ask for a file from somebody who may read the table"],
+  unlinked: [
+    "open",
+    "a retired key has signed: ask the owner for the consistency proof from this file to the key list",
+  ],
+  stolen: ["open", "key %s is stolen, so its word counts for nothing: ask for a new file"],
+  early: [
+    "open",
+    "the file's ledger ends at %s, before the period does: ask an admin for a new file from the live database",
+  ],
+  break: ["open", "changes may be missing %s: ask the owner for other records of that time"],
+  "old-format": [
+    "open",
+    "this format does not tell of breaks: ask for a new file, or run 'verify --evidence' on a copy of the database",
+  ],
+  "late-root": ["open", "no checkpoint can vouch for this file's proofs: ask for a new file"],
+  "no-checkpoint": ["open", "give a checkpoint of block %s or later, from an anchor or the live database"],
+};
+
+/**
+ * Only a ground gives a claim a better word than open. Every limit is shown. A ground that a limit has overruled is not, because
+ * it would read like an assurance.
+ *
+ * @type {(grounds: Finding[], limits: Finding[]) => Claim}
+ */
+function claimOf(grounds, limits) {
+  const [established, limited] = [grounds, limits].map((findings) => findings.filter((one) => one !== false));
+  const words = [...established, ...limited].map(([reason]) => REASONS[reason][0]);
+  const word =
+    established.length === 0 || words.includes("open") ? "open" : words.includes("signed") ? "signed" : "proved";
+  const shown = [...established.filter(([reason]) => REASONS[reason][0] === word), ...limited];
+  const texts = shown.map(([reason, ...details]) => REASONS[reason][1].replace(/%s/g, () => String(details.shift())));
+  return { word, reasons: shown.map(([reason]) => reason), text: texts.join("; ") };
+}
+
+/** @type {(parts: Part[], unlinked: boolean) => KeyFindings} */
+function keyFindings(parts, unlinked) {
+  const ended = parts.map((part) => part.sealer).filter((key) => key.end);
+  const [retired, stolen] = [ended, ended.filter((key) => key.end?.stolen)].map((keys) =>
+    keys.map(({ id }) => id).join(", "),
+  );
+  return {
+    unlinked: unlinked && ["unlinked"],
+    retired: retired !== "" && stolen === "" && ["retired", retired],
+    stolen: stolen !== "" && ["stolen", stolen],
+  };
+}
+
+/** @type {(parts: Part[], keys: KeyFindings) => Claim} */
+function genuine(parts, { unlinked }) {
+  const revisions = parts.flatMap((part) => part.revisions);
+  const withheld = revisions.filter(isWithheld).length;
+  return claimOf(
+    [["receipts", count(revisions.length, "entry")]],
+    [withheld > 0 && ["withheld", count(withheld, "value")], unlinked],
+  );
+}
+
+/** @type {(parts: Part[], keys: KeyFindings, dates: Dates) => Claim} */
+function complete(parts, { unlinked, retired, stolen }, { endsEarly, reach }) {
+  /** @type {Finding} */
+  const early = endsEarly && ["early", date(reach)];
+  if (parts.every((part) => part.complete)) {
+    const proved = parts.every(({ coverage }) => coverage.proves === "writes") ? "writes" : "corrections";
+    const cut = parts.map(({ coverage }) => coverage.end - 1).join(".");
+    return claimOf([[proved, cut], !stolen && ["erasures"]], [early, unlinked]);
+  }
+  const [{ question }] = parts;
+  const signers = Math.min(...parts.map(({ answer }) => answer?.count?.signed ?? 0));
+  const shown = parts.reduce((sum, { answer }) => sum + (answer?.selected ?? 0), 0);
+  const counted = parts.reduce((sum, { answer }) => sum + (answer?.count?.writes ?? 0), 0);
+  const isFiltered = question && (question.kind === "find" || question.filters.length > 0);
+  return claimOf(
+    [signers > 0 ? ["counted", shown, count(counted, "write"), count(signers, "signer")] : ["sealed"]],
+    [[isFiltered ? "filtered" : "no-totals"], retired, early, unlinked, stolen],
+  );
+}
+
+/** @type {(parts: Part[], keys: KeyFindings, dates: Dates) => Claim} */
+function recorded([{ recording }], { retired, stolen }, dates) {
+  if (!recording) {
+    return claimOf([], [["old-format"], stolen]);
+  }
+  const spans = recording.breaks.map(
+    ({ kind, from, until }) =>
+      `${from ? `from ${date(from)} ` : ""}until ${until ? date(until) : "now"} (${CAUSES[kind]})`,
+  );
+  return spans.length === 0
+    ? claimOf([["unbroken", SOURCES[recording.source], date(dates.until)]], [retired, stolen])
+    : claimOf([], [retired, ["break", spans.join(", and ")], stolen]);
+}
+
+/** @type {(parts: Part[], covered: number[]) => Claim} */
+function notRewritten(parts, covered) {
+  const needed = parts.map(({ coverage }) => coverage.needed);
+  if (needed.every((height, i) => height < covered[i])) {
+    return claimOf([["checkpoint", needed.join(".")]], []);
+  }
+  // The reader's checkpoint is compared with that of the part, and so says nothing about a later root.
+  const isLate = needed.some((height, i) => height >= parts[i].head.size);
+  return claimOf([], [isLate ? ["late-root"] : ["no-checkpoint", needed.join(".")]]);
+}
+
+/** @param {EvidenceVerdict["claims"]} claims The fourth depends on what the reader brings, so it is no part of the mark. */
+function markOf({ genuine, complete, recorded }) {
+  if (genuine.word === "proved" && complete.word === "proved" && recorded.word === "signed") {
+    return "tick";
+  }
+  const open = [genuine, complete, recorded].filter(({ word }) => word === "open");
+  return open.length === 0 ? "signed" : open.every(({ reasons }) => reasons.join() === "old-format") ? "old" : "open";
+}
+
+/**
+ * @param {Part[]} parts checked, and found to belong together
+ * @param {boolean} unlinked whether they need a retired key, and no consistency proof leads to its end
+ * @param {number[]} covered how many blocks of each part agree with a checkpoint of the reader
+ * @returns {EvidenceVerdict}
+ */
+export function verdictOf(parts, unlinked, covered) {
+  const [keys, dates] = [keyFindings(parts, unlinked), datesOf(parts)];
+  const claims = {
+    genuine: genuine(parts, keys),
+    complete: complete(parts, keys, dates),
+    recorded: recorded(parts, keys, dates),
+    not_rewritten: notRewritten(parts, covered),
+  };
+  const mark = markOf(claims);
+  return { mark, headline: `${MARKS[mark]} ${subjectOf(parts, dates)}`, from: dates.from, until: dates.until, claims };
+}
+
+/**
+ * The field `selection`, which programs for 0.4.0 read. They know no other claim, so a break must show here.
+ *
+ * @param {EvidenceVerdict} verdict
+ * @returns {{word: "unproved" | "filtered" | "counted" | "proved", sentence: string}}
+ */
+export function selectionOf({ claims: { complete, recorded } }) {
+  const { word, reasons, text } = recorded.reasons.includes("break") ? recorded : complete;
+  const counted = reasons.includes("filtered") ? "filtered" : "counted";
+  return { word: word === "proved" ? word : reasons.includes("counted") ? counted : "unproved", sentence: text };
+}

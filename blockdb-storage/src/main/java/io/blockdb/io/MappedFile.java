@@ -19,9 +19,16 @@ import org.jspecify.annotations.Nullable;
  * throws {@link IllegalStateException}.
  */
 public interface MappedFile extends Closeable {
-    /** Maps a file, or reads it with system calls if the file system {@link FileSystem#protectsOpenFiles}. */
-    static MappedFile open(FileSystem fileSystem, Path file) throws IOException {
-        return fileSystem.protectsOpenFiles() ? new UnmappedFile(fileSystem, file) : fileSystem.map(file);
+    /**
+     * Maps a file, or reads it with system calls if the file system {@link FileSystem#protectsOpenFiles}.
+     *
+     * @param policy may let {@link #get} use system calls at any time; null if it never does
+     */
+    static MappedFile open(FileSystem fileSystem, Path file, @Nullable MapPolicy policy) throws IOException {
+        if (fileSystem.protectsOpenFiles()) {
+            return new UnmappedFile(fileSystem, file);
+        }
+        return policy == null ? fileSystem.map(file) : new AdaptiveFile(fileSystem, file, policy);
     }
 
     /** Length in bytes. */

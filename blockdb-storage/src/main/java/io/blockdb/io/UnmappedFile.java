@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import java.util.Objects;
 import org.slf4j.LoggerFactory;
 
-/** Positional reads in the place of a map, where a map would keep the file from being deleted. */
+/** Positional reads in the place of a map, where a map would keep the file from being deleted, or read too much. */
 final class UnmappedFile implements MappedFile {
     private final Path path;
     private final long size;

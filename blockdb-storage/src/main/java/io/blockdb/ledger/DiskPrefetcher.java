@@ -1,5 +1,6 @@
 package io.blockdb.ledger;
 
+import io.blockdb.io.MapPolicy;
 import java.io.IOException;
 
 /**
@@ -10,12 +11,12 @@ import java.io.IOException;
  */
 public final class DiskPrefetcher {
     private final SegmentPool pool;
-    private final SegmentPool.MapPolicy policy;
+    private final MapPolicy policy;
 
     /** How many values in a row the latest scan has read. It is only a guess, so threads may race. */
     private int lastLength;
 
-    DiskPrefetcher(SegmentPool pool, SegmentPool.MapPolicy policy) {
+    DiskPrefetcher(SegmentPool pool, MapPolicy policy) {
         this.pool = pool;
         this.policy = policy;
     }

@@ -5,8 +5,8 @@ import io.blockdb.base.BlockPlace;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.ReaderCount;
 import io.blockdb.io.FileSystem;
+import io.blockdb.io.MapPolicy;
 import io.blockdb.io.MappedFile;
-import io.blockdb.ledger.SegmentPool.MapPolicy;
 import io.blockdb.segments.SegmentFile;
 import java.io.Closeable;
 import java.io.IOException;
@@ -244,7 +244,7 @@ final class Segment implements Closeable {
     private synchronized @Nullable MappedFile mapAgain(@Nullable MappedFile over, @Nullable MapPolicy deciding) {
         if (map == over) {
             try {
-                if (deciding != null && !deciding.review()) {
+                if (deciding != null && !deciding.review(size())) {
                     return null;
                 }
                 MappedFile mapped = fileSystem.map(path);

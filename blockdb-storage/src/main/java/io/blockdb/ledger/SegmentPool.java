@@ -5,6 +5,7 @@ import io.blockdb.base.CorruptionException;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.io.FileSystem;
+import io.blockdb.io.MapPolicy;
 import io.blockdb.segments.ThinFileWriter;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -24,8 +25,8 @@ final class SegmentPool implements AutoCloseable {
     private final FileSystem fileSystem;
     private final Path directory;
     private final int openMax;
-    private final MapPolicy mapPolicy = new MapPolicy();
-    private final DiskPrefetcher prefetcher = new DiskPrefetcher(this, mapPolicy);
+    private final MapPolicy mapPolicy;
+    private final DiskPrefetcher prefetcher;
     private final Map<Long, Segment> open = new ConcurrentHashMap<>();
     private final Map<Long, SegmentFormat.Header> headers = new ConcurrentHashMap<>();
     private final FrameIndexes frames;
@@ -50,35 +51,9 @@ final class SegmentPool implements AutoCloseable {
         this.directory = directory;
         this.openMax = Math.max(2, openMax);
         this.last = last;
+        this.mapPolicy = new MapPolicy(fileSystem, directory.resolveSibling(""));
+        this.prefetcher = new DiskPrefetcher(this, mapPolicy);
         this.frames = new FrameIndexes(fileSystem, directory, this, this.openMax);
-    }
-
-    /**
-     * Decides whether values are read from maps. They are until the sealed segments are larger than the memory. When a
-     * page of a map is missing, the kernel also reads many pages around it. A positional read fetches only what it needs.
-     */
-    final class MapPolicy {
-        private volatile boolean outgrown;
-
-        @GuardedBy("this")
-        private long sealedSegments;
-
-        @GuardedBy("this")
-        private long sealedBytes;
-
-        /** Whether maps are used, as of the last {@link #review}. */
-        boolean usesMaps() {
-            return !outgrown;
-        }
-
-        /** Compares the ledger with the memory, and returns {@link #usesMaps}. Called before a segment is mapped. */
-        synchronized boolean review() throws IOException {
-            for (; sealedSegments + 1 < last; sealedSegments++) {
-                sealedBytes += fileSystem.size(directory.resolve(SegmentFormat.fileName(sealedSegments + 1)));
-            }
-            outgrown = sealedBytes > 0 && sealedBytes > fileSystem.cacheBytesMax();
-            return usesMaps();
-        }
     }
 
     /** Names in a ledger's directory, sorted; empty if the directory does not exist. */

@@ -13,6 +13,7 @@ import io.blockdb.base.IndexHit;
 import io.blockdb.base.TableName;
 import io.blockdb.base.UnsupportedFormatException;
 import io.blockdb.io.FileSystem;
+import io.blockdb.io.MapPolicy;
 import io.blockdb.io.MappedFile;
 import io.blockdb.io.UncachedFile;
 import java.io.Closeable;
@@ -23,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An open SSTable, for point reads, cursors and verification. All methods except {@link #verify} read through the
- * file's map: a page is copied to the heap, verified and decompressed, and never parsed in mapped memory. A
+ * file's map, unless the {@link MapPolicy} is against it: a page is copied to the heap, verified and decompressed, and never parsed in mapped memory. A
  * page with a wrong checksum causes a {@link CorruptionException} at every access, and never a missing entry.
  *
  * <p>Threading: any thread, without locks; each cursor is for one thread. The owner must close it after the last reader
@@ -78,12 +79,18 @@ public final class Sstable implements Closeable {
      * @throws UnsupportedFormatException if it has an unsupported version, or is not an SSTable
      */
     public static Sstable open(FileSystem fileSystem, Path path, long fileNumber, PageCache cache) throws IOException {
+        return open(fileSystem, path, fileNumber, cache, null);
+    }
+
+    /** @param maps null if the file is read from its map, however large the database is */
+    static Sstable open(FileSystem fileSystem, Path path, long fileNumber, PageCache cache, @Nullable MapPolicy maps)
+            throws IOException {
         long size = fileSystem.size(path);
         if (size == 0) {
             // An empty file cannot be mapped.
             throw new CorruptionException(SstableFormat.displayName(path), 0, 0, "the file is empty");
         }
-        MappedFile map = MappedFile.open(fileSystem, path);
+        MappedFile map = MappedFile.open(fileSystem, path, maps);
         boolean opened = false;
         try {
             Sstable table = read(fileSystem, path, fileNumber, map, cache);

@@ -1,6 +1,7 @@
 package io.blockdb.sstable;
 
 import io.blockdb.io.FileSystem;
+import io.blockdb.io.MapPolicy;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.ConcurrentHashMap;
@@ -23,6 +24,7 @@ public final class SstableCache implements AutoCloseable {
     private final Path dataDirectory;
     private final PageCache pages;
     private final int maxOpen;
+    private final MapPolicy maps;
 
     private final ConcurrentHashMap<Long, SharedSstable> tables = new ConcurrentHashMap<>();
     private final AtomicInteger open = new AtomicInteger();
@@ -36,6 +38,10 @@ public final class SstableCache implements AutoCloseable {
      * @param maxOpen maximum number of files kept open, at least 1
      */
     public SstableCache(FileSystem fileSystem, Path dataDirectory, PageCache pages, int maxOpen) {
+        this(fileSystem, dataDirectory, pages, maxOpen, new MapPolicy(fileSystem, dataDirectory));
+    }
+
+    private SstableCache(FileSystem fileSystem, Path dataDirectory, PageCache pages, int maxOpen, MapPolicy maps) {
         if (maxOpen < 1) {
             throw new IllegalArgumentException("at least one file must stay open, not " + maxOpen);
         }
@@ -43,6 +49,12 @@ public final class SstableCache implements AutoCloseable {
         this.dataDirectory = dataDirectory;
         this.pages = pages;
         this.maxOpen = maxOpen;
+        this.maps = maps;
+    }
+
+    /** A cache for the SSTables in {@code directory/index}, which belong to the same database and share its memory. */
+    public SstableCache forAnotherIndex(Path directory, int itsMaxOpen) {
+        return new SstableCache(fileSystem, directory, pages.forAnotherDatabase(), itsMaxOpen, maps);
     }
 
     /**
@@ -81,7 +93,8 @@ public final class SstableCache implements AutoCloseable {
     }
 
     private Sstable open(long fileNumber) throws IOException {
-        Sstable table = Sstable.open(fileSystem, SstableFormat.path(dataDirectory, fileNumber), fileNumber, pages);
+        Sstable table =
+                Sstable.open(fileSystem, SstableFormat.path(dataDirectory, fileNumber), fileNumber, pages, maps);
         opened.incrementAndGet();
         if (open.incrementAndGet() > maxOpen) {
             closeLeastRecentlyUsed();

@@ -17,7 +17,6 @@ import io.blockdb.ledger.Ledger;
 import io.blockdb.manifest.IndexVersion;
 import io.blockdb.manifest.SstableInfo;
 import io.blockdb.proof.EntryLeaf;
-import io.blockdb.sstable.SstableCache;
 import io.blockdb.sstable.SstableSink;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -109,7 +108,7 @@ public final class FieldIndex implements AutoCloseable {
         this.version = version;
         this.index = new LsmIndex(
                 options,
-                new SstableCache(fileSystem, root, keys.pages().forAnotherDatabase(), options.openSstablesMax()),
+                keys.cache().forAnotherIndex(root, options.openSstablesMax()),
                 null,
                 version,
                 null,

@@ -544,6 +544,10 @@ public final class LsmIndex implements AutoCloseable {
         return new PinnedCursor(new MergingCursor(cursors), release, this::noteDamage);
     }
 
+    SstableCache cache() {
+        return cache;
+    }
+
     /** The cache of SSTable pages. */
     public PageCache pages() {
         return cache.pages();

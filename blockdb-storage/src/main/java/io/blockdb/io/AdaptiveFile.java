@@ -1,0 +1,98 @@
+package io.blockdb.io;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A mapped file that is read with system calls while its {@link MapPolicy} says so.
+ *
+ * <p>The map stays, and costs nothing while it is not read. Another process may delete the file, which then cannot be opened,
+ * or opened again after an interrupt. So the map takes over for good when a system call fails.
+ */
+final class AdaptiveFile implements MappedFile {
+    private static final Logger LOG = LoggerFactory.getLogger(AdaptiveFile.class);
+
+    private final FileSystem fileSystem;
+    private final Path path;
+    private final MapPolicy policy;
+    private final @Nullable Object key;
+    private final MappedFile map;
+    private volatile @Nullable UnmappedFile unmapped;
+    private volatile boolean mapOnly;
+
+    AdaptiveFile(FileSystem fileSystem, Path path, MapPolicy policy) throws IOException {
+        this.fileSystem = fileSystem;
+        this.path = path;
+        this.policy = policy;
+        this.key = fileSystem.fileKey(path);
+        this.map = fileSystem.map(path);
+        policy.review(map.size());
+    }
+
+    @Override
+    public long size() {
+        return map.size();
+    }
+
+    @Override
+    public byte getByte(long position) throws IOException {
+        return map.getByte(position);
+    }
+
+    @Override
+    public int getInt(long position) throws IOException {
+        return map.getInt(position);
+    }
+
+    @Override
+    public void get(long position, byte[] target, int offset, int length) throws IOException {
+        if (!policy.usesMaps() && !mapOnly) {
+            try {
+                UnmappedFile file = unmapped;
+                (file != null ? file : openUnmapped()).get(position, target, offset, length);
+                return;
+            } catch (IOException e) {
+                mapOnly = true;
+                LOG.debug("{} is read from its map: {}", path, e.toString());
+            }
+        }
+        map.get(position, target, offset, length);
+    }
+
+    private synchronized UnmappedFile openUnmapped() throws IOException {
+        UnmappedFile file = unmapped;
+        if (file == null) {
+            file = new UnmappedFile(fileSystem, path);
+            try {
+                // A rebuilt index uses the same names again.
+                if (file.size() != map.size() || !Objects.equals(key, fileSystem.fileKey(path))) {
+                    throw new IOException("another file has its name now");
+                }
+            } catch (IOException e) {
+                file.close();
+                throw e;
+            }
+            unmapped = file;
+        }
+        return file;
+    }
+
+    @Override
+    public IOException damaged(InternalError error) {
+        return map.damaged(error);
+    }
+
+    @Override
+    public void close() {
+        mapOnly = true;
+        map.close();
+        UnmappedFile file = unmapped;
+        if (file != null) {
+            file.close();
+        }
+    }
+}

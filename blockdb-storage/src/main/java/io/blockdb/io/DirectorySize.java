@@ -1,0 +1,56 @@
+package io.blockdb.io;
+
+import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileSystemException;
+import java.nio.file.InvalidPathException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.Set;
+
+/** The total length and the number of the files below a directory. */
+public record DirectorySize(long bytes, long files) {
+    private static final DirectorySize NOTHING = new DirectorySize(0, 0);
+
+    /** As {@link #of(FileSystem, Path, Set)}, with all entries. */
+    public static DirectorySize of(FileSystem fileSystem, Path directory) throws IOException {
+        return of(fileSystem, directory, Set.of());
+    }
+
+    /**
+     * Measures a directory that may change meanwhile. What is gone, or hidden from this user, does not count. Symbolic links
+     * to directories below it are not followed, because they may lead anywhere.
+     *
+     * @param except names in the directory itself that do not count
+     */
+    public static DirectorySize of(FileSystem fileSystem, Path directory, Set<String> except) throws IOException {
+        DirectorySize sum = NOTHING;
+        try {
+            for (String name : fileSystem.list(directory)) {
+                if (!except.contains(name)) {
+                    sum = sum.plus(ofEntry(fileSystem, directory, name));
+                }
+            }
+            return sum;
+        } catch (NoSuchFileException | AccessDeniedException goneOrHidden) {
+            return NOTHING;
+        }
+    }
+
+    private static DirectorySize ofEntry(FileSystem fileSystem, Path directory, String name) throws IOException {
+        try {
+            Path path = directory.resolve(name);
+            if (!fileSystem.isDirectory(path)) {
+                return new DirectorySize(fileSystem.size(path), 1);
+            }
+            return fileSystem.linkTarget(path) == null ? of(fileSystem, path) : NOTHING;
+        } catch (FileSystemException | InvalidPathException unreadable) {
+            // It may be the operator's own file, such as one whose name the locale cannot encode.
+            return NOTHING;
+        }
+    }
+
+    public DirectorySize plus(DirectorySize other) {
+        return new DirectorySize(bytes + other.bytes, files + other.files);
+    }
+}

@@ -136,7 +136,8 @@ public final class Sstable implements Closeable {
      * @param maxSequence the highest sequence number to return; {@code Long.MAX_VALUE} for the newest entry
      */
     public @Nullable IndexHit get(byte[] indexKey, long maxSequence) throws IOException {
-        if (maxSequence < metadata.summary().smallestSequence() || !mayContain(indexKey)) {
+        if (maxSequence < metadata.summary().smallestSequence()
+                || (passes < PASSES_BEFORE_SKIPPING && !mayContain(indexKey))) {
             return null;
         }
         long sequence = clamp(maxSequence);
@@ -201,10 +202,8 @@ public final class Sstable implements Closeable {
         return 0; // the root is the only data page
     }
 
-    private boolean mayContain(byte[] indexKey) throws IOException {
-        if (passes >= PASSES_BEFORE_SKIPPING) {
-            return true;
-        }
+    /** False if the filter knows that the file has no entry of an index key. */
+    public boolean mayContain(byte[] indexKey) throws IOException {
         long hash = filterHash(indexKey);
         int block = BloomFilter.block(hash, metadata.filterBlocks());
         boolean passed = BloomFilter.mayContain(filterChunk(block), block, hash);

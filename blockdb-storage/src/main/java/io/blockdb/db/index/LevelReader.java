@@ -108,4 +108,20 @@ final class LevelReader {
             }
         }
     }
+
+    /** As {@link #addCursors}, with the files whose filters let a key pass. */
+    void addCursorsAt(
+            IndexVersion version, TableName table, byte[] key, List<EntryCursor> cursors, List<SharedSstable> opened)
+            throws IOException {
+        byte[] indexKey = table.indexKey(key);
+        for (int level = 0; level < IndexVersion.LEVELS; level++) {
+            for (SstableInfo file : version.overlapping(level, indexKey, indexKey)) {
+                SharedSstable shared = acquire(file);
+                opened.add(shared);
+                if (shared.table().mayContain(indexKey)) {
+                    cursors.add(shared.table().cursor(table));
+                }
+            }
+        }
+    }
 }

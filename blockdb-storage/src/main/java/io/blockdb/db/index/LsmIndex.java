@@ -505,6 +505,20 @@ public final class LsmIndex implements AutoCloseable {
 
     /** As {@link #cursor(TableName)}, but leaves out the SSTables that have only entries before a sequence. */
     public EntryCursor cursorSince(TableName table, long sequence) throws IOException {
+        return cursor(
+                table, (version, cursors, opened) -> levels.addCursors(version, table, sequence, cursors, opened));
+    }
+
+    /** A cursor that has all revisions of one key, and may lack any other key. The caller seeks, and closes it. */
+    public EntryCursor cursorAt(TableName table, byte[] key) throws IOException {
+        return cursor(table, (version, cursors, opened) -> levels.addCursorsAt(version, table, key, cursors, opened));
+    }
+
+    private interface FileChoice {
+        void addCursors(IndexVersion version, List<EntryCursor> cursors, List<SharedSstable> opened) throws IOException;
+    }
+
+    private EntryCursor cursor(TableName table, FileChoice files) throws IOException {
         for (; ; ) {
             IndexState now = state;
             if (!now.tables().acquire()) {
@@ -514,7 +528,7 @@ public final class LsmIndex implements AutoCloseable {
             boolean done = false;
             try {
                 countRead(now.tables());
-                EntryCursor cursor = cursor(table, sequence, now, opened);
+                EntryCursor cursor = cursor(table, files, now, opened);
                 done = true;
                 return cursor;
             } catch (CorruptionException | UnsupportedFormatException e) {
@@ -529,14 +543,14 @@ public final class LsmIndex implements AutoCloseable {
         }
     }
 
-    private EntryCursor cursor(TableName table, long since, IndexState now, List<SharedSstable> opened)
+    private EntryCursor cursor(TableName table, FileChoice files, IndexState now, List<SharedSstable> opened)
             throws IOException {
         List<EntryCursor> cursors = new ArrayList<>();
         cursors.add(now.active().cursor(table));
         for (IndexState.FrozenMemtable frozen : now.frozen()) {
             cursors.add(frozen.memtable().cursor(table));
         }
-        levels.addCursors(now.tables().version(), table, since, cursors, opened);
+        files.addCursors(now.tables().version(), cursors, opened);
         Runnable release = () -> {
             opened.forEach(SharedSstable::close);
             now.tables().release();

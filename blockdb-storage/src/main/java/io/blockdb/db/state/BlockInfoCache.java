@@ -1,32 +1,49 @@
 package io.blockdb.db.state;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockdb.db.BlockInfo;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.proof.BlockHeader;
 import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the header data of blocks by height or by sequence, and caches it. Parsing a block of a thousand entries takes
- * about ten times as long as finding the entry. Each cache slot serves a run of sequences, or some heights, and holds
- * the last block requested there. A run has two slots, because a block often ends in it. Smaller blocks share these and are read again, which is cheap.
+ * about ten times as long as finding the entry. A block with one author is one item of the cache, however large it is. Any other
+ * block has an item for each run of 32 sequences. The oldest item goes first.
  *
  * <p>Threading: any thread. A published block never changes.
  */
 public final class BlockInfoCache {
     private static final int SLOTS = 1 << 13;
 
-    /** Base-2 logarithm of the number of sequences in a run. */
+    private static final int RUNS_MAX = 1 << 14;
+
+    /** Base-2 logarithm of the number of sequences in a run, if the block has several authors. */
     private static final int RUN_BITS = 5;
 
     private final LedgerState state;
-    private final AtomicReferenceArray<Run> kept = new AtomicReferenceArray<>(2 * SLOTS);
+
     private final AtomicReferenceArray<BlockInfo> keptByHeight = new AtomicReferenceArray<>(SLOTS);
 
-    /** @param author the author of the block's entries in one run of sequences; null if they have several */
+    /** By first sequence. Runs do not overlap. */
+    private final ConcurrentSkipListMap<Long, Run> kept = new ConcurrentSkipListMap<>();
+
+    @GuardedBy("this")
+    private final Queue<Run> oldestFirst = new ArrayDeque<>();
+
+    /**
+     * The sequences of a block from {@code first} up to, but not including, {@code end}.
+     *
+     * @param author null if they have several
+     */
     private record Run(
-            BlockInfo block, long number, @Nullable String author) {}
+            BlockInfo block, long first, long end, @Nullable String author) {}
 
     public BlockInfoCache(LedgerState state) {
         this.state = state;
@@ -75,28 +92,35 @@ public final class BlockInfoCache {
             throw new IllegalArgumentException(
                     "there is no entry " + sequence + ": the newest has sequence " + (entries - 1));
         }
-        long number = sequence >>> RUN_BITS;
-        int slot = 2 * ((int) number & (SLOTS - 1));
-        for (int i = slot; i < slot + 2; i++) {
-            Run run = kept.get(i);
-            if (run != null
-                    && run.number == number
-                    && sequence >= run.block.firstSequence()
-                    && sequence - run.block.firstSequence() < run.block.entryCount()) {
-                return run;
-            }
+        Map.Entry<Long, Run> before = kept.floorEntry(sequence);
+        if (before != null && sequence < before.getValue().end) {
+            return before.getValue();
         }
-        Run run = read(state.ledger().bodyOfSequence(sequence), number);
-        kept.set(slot + (int) (run.block.height() & 1), run);
+        Run run = read(state.ledger().bodyOfSequence(sequence), sequence);
+        keep(run);
         return run;
     }
 
-    private static Run read(LedgerBlock body, long number) throws IOException {
+    private synchronized void keep(Run run) {
+        if (kept.putIfAbsent(run.first, run) == null) {
+            oldestFirst.add(run);
+            if (oldestFirst.size() > RUNS_MAX) {
+                kept.remove(oldestFirst.remove().first);
+            }
+        }
+    }
+
+    private static Run read(LedgerBlock body, long sequence) throws IOException {
         BlockInfo block = info(body.header());
-        long first = Math.max(block.firstSequence(), number << RUN_BITS);
-        long end = Math.min(block.firstSequence() + block.entryCount(), (number + 1) << RUN_BITS);
-        boolean same = body.hasOneAuthor((int) (first - block.firstSequence()), (int) (end - block.firstSequence()));
-        return new Run(block, number, same ? author(body, first) : null);
+        long base = block.firstSequence();
+        if (body.hasOneAuthor(0, body.entryCount())) {
+            return new Run(block, base, base + block.entryCount(), author(body, base));
+        }
+        long number = sequence >>> RUN_BITS;
+        long first = Math.max(base, number << RUN_BITS);
+        long end = Math.min(base + block.entryCount(), (number + 1) << RUN_BITS);
+        boolean same = body.hasOneAuthor((int) (first - base), (int) (end - base));
+        return new Run(block, first, end, same ? author(body, first) : null);
     }
 
     private static BlockInfo info(BlockHeader header) {

@@ -235,7 +235,7 @@ public final class ReadView {
         checkKey(key);
         state.index().checkReadable();
         List<Revision> revisions = new ArrayList<>();
-        try (EntryCursor cursor = state.index().cursor(table)) {
+        try (EntryCursor cursor = state.index().cursorAt(table, key)) {
             for (boolean there = entries > 0 && cursor.seek(key, entries - 1); there; there = cursor.next()) {
                 if (!isAt(cursor, key)) {
                     break;
@@ -269,7 +269,7 @@ public final class ReadView {
         state.index().checkReadable();
         List<Revision> revisions = new ArrayList<>();
         long next = -1;
-        try (EntryCursor cursor = state.index().cursor(table)) {
+        try (EntryCursor cursor = state.index().cursorAt(table, key)) {
             // The index has the newest entries first, so the other order walks it backwards.
             boolean there = newestFirst
                     ? entries > 0 && from >= 0 && cursor.seek(key, Math.min(from, entries - 1))

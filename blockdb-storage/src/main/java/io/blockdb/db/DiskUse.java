@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
  * @param ledger size of the ledger's files
  * @param values the part of {@code ledger} that stored values take, estimated from a sample; -1 if the ledger is
  *     damaged. The rest of the ledger is what makes the values provable: keys, digests, headers, checksums
- * @param index size of the SSTables
+ * @param index size of all files that no other figure has: the indexes of keys and fields, the files of proved tables, and
+ *     also keys, anchors and the Raft log
  * @param tree size of the ledger tree's files, which receipts are made from
  * @param quarantine size of the data that recovery cut off or a repair replaced. The database never reads it; users may
  *     delete it

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param tables number of tables that were created
  * @param ledgerBytes size of the ledger's files
  * @param ledgerSegments number of the ledger's files
- * @param indexBytes size of the SSTables
+ * @param indexBytes as {@link DiskUse#index}
  * @param sstablesPerLevel number of SSTables in each level, starting with level 0
  * @param memtables number of memtables: the active one and those that wait to be flushed
  * @param memtableEntries number of entries in memtables

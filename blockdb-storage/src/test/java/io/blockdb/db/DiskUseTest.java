@@ -10,6 +10,7 @@ import io.blockdb.io.Environment;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.ledger.DiskFullException;
 import java.io.IOException;
+import java.util.List;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
@@ -62,6 +63,12 @@ class DiskUseTest {
             assertEquals(use.ledger() + use.index() + use.tree() + 800, use.total());
             assertTrue(use.values() > 100 * 1100 && use.values() < use.ledger(), use::toString);
             assertTrue(use.values() < 1.2 * 100 * 1100, use::toString);
+
+            for (String file :
+                    List.of("index/state-ab/1.run", "index/7/index/000001.sst", "raft/log", "shards/1/own")) {
+                disk.setContent(Workload.ROOT.resolve(file), new byte[1_000_000]);
+            }
+            assertEquals(3_000_000, db.stats().disk().total() - use.total(), 10_000, "a shard counts for itself");
         }
     }
 
@@ -87,6 +94,11 @@ class DiskUseTest {
             long days = use.secondsLeft() / (24 * 60 * 60);
             assertTrue(days >= 5 && days <= 30, use::toString);
             assertTrue(use.free() > use.writable());
+
+            disk.setContent(Workload.ROOT.resolve("index/state-ab/1.run"), new byte[(int) use.total()]);
+            disk.setContent(Workload.ROOT.resolve("raft/log"), new byte[(int) use.total()]);
+            double factor = (double) db.stats().disk().growthPerDay() / use.growthPerDay();
+            assertEquals(2, factor, 0.2, "proofs grow with the ledger, and the Raft log does not");
         }
     }
 

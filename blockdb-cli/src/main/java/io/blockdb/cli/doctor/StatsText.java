@@ -47,7 +47,8 @@ final class StatsText {
         fact(
                 facts,
                 "Index",
-                Sizes.format(s.indexBytes()) + " in " + CountFormat.format(s.sstables(), "SSTable") + levels(s));
+                Sizes.format(s.indexBytes()) + " in " + CountFormat.format(s.sstables(), "SSTable") + levels(s)
+                        + " and other files");
         fact(
                 facts,
                 "Memtables",

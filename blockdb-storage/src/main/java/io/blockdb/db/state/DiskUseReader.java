@@ -4,13 +4,13 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.db.DiskUse;
 import io.blockdb.db.format.DataDirectory;
+import io.blockdb.io.DirectorySize;
 import io.blockdb.io.FileSystem;
 import io.blockdb.io.Volumes;
 import io.blockdb.ledger.LedgerFileStats;
 import java.io.IOException;
-import java.nio.file.NoSuchFileException;
-import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.Set;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -31,6 +31,14 @@ final class DiskUseReader {
     /** Growth is measured over each of these numbers of days, since many databases are filled once a day. The higher rate counts. */
     private static final int[] DAYS = {1, 8};
 
+    /** The sizes of more files than this are kept for a while, because each check of health asks for them. */
+    private static final int FEW_FILES = 500;
+
+    private static final long SIZES_KEPT_MICROS = 10L * 1_000_000;
+
+    /** These have figures of their own, and so has each shard. */
+    private static final Set<String> COUNTED_APART = Set.of("ledger", "index", "tree", "quarantine", "shards");
+
     private static final int SLICES = 8;
     private static final long GROWTH_KEPT_MICROS = 10L * 60 * 1_000_000;
 
@@ -42,6 +50,12 @@ final class DiskUseReader {
 
     @GuardedBy("this")
     private @Nullable Growth growth;
+
+    private volatile @Nullable Sizes keptSizes;
+
+    /** @param rest keys, anchors and the Raft log, which do not grow with the ledger */
+    private record Sizes(
+            long measuredAt, DirectorySize index, DirectorySize tree, DirectorySize quarantine, DirectorySize rest) {}
 
     /**
      * The rate at which the ledger grows.
@@ -61,10 +75,11 @@ final class DiskUseReader {
     }
 
     /** @param nowMicros in microseconds since the Unix epoch */
-    DiskUse read(long indexBytes, long nowMicros) throws IOException {
+    DiskUse read(long nowMicros) throws IOException {
         LedgerFileStats survey = state.ledger().fileStats();
         long ledger = survey.bytes();
-        long tree = bytesIn(directory.tree());
+        Sizes now = sizes(nowMicros);
+        long growing = now.index().bytes() + now.tree().bytes();
         long values = -1;
         long since = 0;
         long perDay = 0;
@@ -72,7 +87,7 @@ final class DiskUseReader {
             values = Math.round(ledger * valueShare(survey, ledger));
             Growth steady = growth(survey, nowMicros);
             since = steady.since();
-            perDay = Math.round(steady.bytesPerDay() * (ledger + indexBytes + tree) / Math.max(1, ledger));
+            perDay = Math.round(steady.bytesPerDay() * (ledger + growing) / Math.max(1, ledger));
         } catch (CorruptionException e) {
             // The other figures of a damaged ledger are still useful. Reads that need the damaged part report it, and
             // so does verify.
@@ -82,14 +97,14 @@ final class DiskUseReader {
         long writable = state.writableBytes();
         if (writable > 0 && volumes.areTwo()) {
             long kept = volumes.fullest().usable() - writable;
-            writable = volumes.growthLeft(ledger, indexBytes + tree, kept);
+            writable = volumes.growthLeft(ledger, growing, kept);
         }
         return new DiskUse(
                 ledger,
                 values,
-                indexBytes,
-                tree,
-                bytesIn(directory.quarantine()),
+                now.index().bytes() + now.rest().bytes(),
+                now.tree().bytes(),
+                now.quarantine().bytes(),
                 volumes.usable(),
                 writable,
                 since,
@@ -136,28 +151,17 @@ final class DiskUseReader {
         return known.share();
     }
 
-    /** Total size of all files below a directory. Files that disappear meanwhile do not count. */
-    private long bytesIn(Path path) throws IOException {
-        long sum = 0;
-        try {
-            if (!fileSystem.exists(path)) {
-                return 0;
-            }
-            for (String name : fileSystem.list(path)) {
-                Path child = path.resolve(name);
-                sum += fileSystem.isDirectory(child) ? bytesIn(child) : sizeOf(child);
-            }
-        } catch (NoSuchFileException goneMeanwhile) {
-            LOG.trace("{} is gone", path);
+    private Sizes sizes(long nowMicros) throws IOException {
+        Sizes known = keptSizes;
+        if (known == null || Math.abs(nowMicros - known.measuredAt()) >= SIZES_KEPT_MICROS) {
+            known = new Sizes(
+                    nowMicros,
+                    DirectorySize.of(fileSystem, directory.index()),
+                    DirectorySize.of(fileSystem, directory.tree()),
+                    DirectorySize.of(fileSystem, directory.quarantine()),
+                    DirectorySize.of(fileSystem, directory.root(), COUNTED_APART));
+            keptSizes = known.index().plus(known.rest()).files() > FEW_FILES ? known : null;
         }
-        return sum;
-    }
-
-    private long sizeOf(Path file) throws IOException {
-        try {
-            return fileSystem.size(file);
-        } catch (NoSuchFileException goneMeanwhile) {
-            return 0;
-        }
+        return known;
     }
 }

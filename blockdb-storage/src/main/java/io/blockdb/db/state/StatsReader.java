@@ -62,8 +62,7 @@ public final class StatsReader {
             memtableBytes += frozen.memtable().memoryBytes();
         }
         PageCache pages = state.index().pages();
-        DiskUse use =
-                disk.read(version.totalBytes(), options.environment().clock().micros());
+        DiskUse use = disk.read(options.environment().clock().micros());
         return new Stats(
                 directory.root(),
                 id == null ? "" : id.toString(),
@@ -77,7 +76,7 @@ public final class StatsReader {
                 state.catalog().declared().size(),
                 use.ledger(),
                 ledger.fileStats().segments(),
-                version.totalBytes(),
+                use.index(),
                 perLevel,
                 1 + parts.frozen().size(),
                 memtableEntries,

@@ -19,6 +19,8 @@ import io.blockdb.db.Snapshot;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.TableSize;
 import io.blockdb.db.find.JointAuthors;
+import io.blockdb.db.format.Break;
+import io.blockdb.db.format.BreaksFile;
 import io.blockdb.proof.ShardLayout;
 import io.blockdb.proof.evidence.MomentProof;
 import io.blockdb.service.ActivityReader;
@@ -359,6 +361,33 @@ public final class CrossShardReads {
     /** The time of the newest block of a cut. */
     long time(Cut cut) throws IOException {
         return Collections.max(router.each(router.all(), shard -> router.read(shard, source -> source.time(cut))));
+    }
+
+    /** The time of a block of one shard. */
+    long time(int shard, long height) throws IOException {
+        Cut cut = new Cut(Collections.nCopies(router.layout().count(), height));
+        return router.read(shard, source -> source.time(cut));
+    }
+
+    /** The breaks of each shard. */
+    List<List<Break>> breaksOfAll() throws IOException {
+        return router.each(router.all(), this::breaksOf);
+    }
+
+    /** A member of 0.4.0 knows none. */
+    List<Break> breaksOf(int shard) throws IOException {
+        return router.read(shard, source -> {
+            try {
+                return BreaksFile.decode(source.breaks());
+            } catch (NotServedException e) {
+                // An older member names the call that it does not know. After any other refusal, the next replica is
+                // asked.
+                if (!String.valueOf(e.getMessage()).contains("Source.breaks")) {
+                    throw e;
+                }
+                return List.<Break>of();
+            }
+        });
     }
 
     long now() {

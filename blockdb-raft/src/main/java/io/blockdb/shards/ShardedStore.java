@@ -9,15 +9,18 @@ import io.blockdb.db.RefusedException;
 import io.blockdb.db.RetentionRule;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.WriteBatch;
+import io.blockdb.db.format.Break;
 import io.blockdb.db.results.TableCreation;
 import io.blockdb.proof.ShardLayout;
 import io.blockdb.service.BlockRef;
+import io.blockdb.service.BreakReader;
 import io.blockdb.service.Consistency;
 import io.blockdb.service.Cut;
 import io.blockdb.service.HostedStore;
 import io.blockdb.service.LocalStore;
 import io.blockdb.service.Moment;
 import io.blockdb.service.ReadPoint;
+import io.blockdb.service.Recording;
 import io.blockdb.service.Replica;
 import io.blockdb.service.Store;
 import io.blockdb.service.Task;
@@ -29,6 +32,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.IntFunction;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -228,5 +232,59 @@ public final class ShardedStore implements HostedStore {
     @Override
     public DueCount countDue(TableName table, Duration period) throws IOException {
         return shards.run().reads().countDue(table, period);
+    }
+
+    @Override
+    public Recording recording(TableName table, @Nullable ReadPoint from, ReadPoint to) throws IOException {
+        return breakReader(from, to).recording(table);
+    }
+
+    @Override
+    public List<String> breakWarnings(
+            @Nullable TableName table, @Nullable ReadPoint from, ReadPoint to, Predicate<TableName> shown)
+            throws IOException {
+        return breakReader(from, to).warnings(table, shown);
+    }
+
+    private BreakReader breakReader(@Nullable ReadPoint from, ReadPoint to) throws IOException {
+        CrossShardReads reads = shards.run().reads();
+        ReadPoint.Keys keys = to.keys();
+        Integer ofKey = keys != null && keys.list().size() == 1
+                ? shardOf(keys.table(), keys.list().get(0))
+                : null;
+        BreakReader.Ledgers asked = new BreakReader.Ledgers() {
+            @Override
+            public List<List<Break>> breaks() throws IOException {
+                if (ofKey == null) {
+                    return reads.breaksOfAll();
+                }
+                // The history of a key needs no majority of other shards. Shard 0 records a choice between histories
+                // for all.
+                return List.of(breaksOf(0, to), breaksOf(ofKey, to));
+            }
+
+            @Override
+            public long timeOf(Cut cut) throws IOException {
+                return CutMoment.existing(() -> ofKey != null && !cut.hasShards()
+                        ? reads.time(ofKey, cut.height(0))
+                        : reads.time(reads.cutOf(ReadPoint.NOW.cut(cut))));
+            }
+
+            @Override
+            public List<Moment> read(ReadPoint at) throws IOException {
+                return List.of(CutMoment.of(reads, first(), at));
+            }
+        };
+        Task.await(first().awaitCurrent(to.consistency(), to.maxLagMillis()));
+        return new BreakReader(first().database(), asked, from, to);
+    }
+
+    private List<Break> breaksOf(int shard, ReadPoint at) throws IOException {
+        if (!isHere(shard)) {
+            return shards.run().reads().breaksOf(shard);
+        }
+        Replica replica = replicas.apply(shard);
+        Task.await(replica.awaitCurrent(at.consistency(), at.maxLagMillis()));
+        return replica.database().shard().breaks().all();
     }
 }

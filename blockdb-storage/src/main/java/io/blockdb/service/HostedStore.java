@@ -7,6 +7,7 @@ import io.blockdb.db.TransactionOutcome;
 import io.blockdb.db.WriteBatch;
 import java.io.IOException;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,6 +48,25 @@ public interface HostedStore extends Store {
 
     /** The key of an entry; null if there is no such entry, or if it belongs to another table. */
     byte @Nullable [] keyAt(TableName table, int shard, long sequence) throws IOException;
+
+    /**
+     * The source and the breaks of a table in a period.
+     *
+     * @param from null if the period has no start
+     * @param to a cut with a time means these blocks, for a question that asks up to that time
+     */
+    Recording recording(TableName table, @Nullable ReadPoint from, ReadPoint to) throws IOException;
+
+    @Override
+    default List<String> breakWarnings(@Nullable TableName table, @Nullable ReadPoint from, ReadPoint to)
+            throws IOException {
+        return breakWarnings(table, from, to, any -> true);
+    }
+
+    /** The same, for a caller who may see only some tables. */
+    List<String> breakWarnings(
+            @Nullable TableName table, @Nullable ReadPoint from, ReadPoint to, Predicate<TableName> shown)
+            throws IOException;
 
     /** How a transaction with an id has ended. Null if no ledger says so. Writes nothing. */
     @Nullable

@@ -24,6 +24,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ForkJoinPool;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -217,5 +218,22 @@ public final class LocalStore implements HostedStore {
     public DueCount countDue(TableName table, Duration period) throws IOException {
         Task.await(replica.awaitCurrent(Consistency.LINEARIZABLE, 0));
         return replica.database().retention().countDue(table, period);
+    }
+
+    @Override
+    public Recording recording(TableName table, @Nullable ReadPoint from, ReadPoint to) throws IOException {
+        return breakReader(from, to).recording(table);
+    }
+
+    @Override
+    public List<String> breakWarnings(
+            @Nullable TableName table, @Nullable ReadPoint from, ReadPoint to, Predicate<TableName> shown)
+            throws IOException {
+        return breakReader(from, to).warnings(table, shown);
+    }
+
+    private BreakReader breakReader(@Nullable ReadPoint from, ReadPoint to) throws IOException {
+        Task.await(replica.awaitCurrent(to.consistency(), to.maxLagMillis()));
+        return BreakReader.of(List.of(replica.database()), from, to);
     }
 }

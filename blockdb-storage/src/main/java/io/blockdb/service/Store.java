@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A database: in this process, in shards, or behind a server. {@link ErrorCode} classifies what its methods throw, and
@@ -67,4 +68,24 @@ public interface Store {
 
     /** As {@link io.blockdb.db.Retention#countDue}, in all ledgers. */
     DueCount countDue(TableName table, Duration period) throws IOException;
+
+    /**
+     * A sentence for each break of a period, in which changes or their authors may be missing. A server of release 0.4.0 knows
+     * none.
+     *
+     * @param table null for all that the caller may see
+     * @param from null if the period has no start
+     * @param to if it is {@linkplain ReadPoint#only only for one key}, the losses of other shards may be left out
+     */
+    List<String> breakWarnings(@Nullable TableName table, @Nullable ReadPoint from, ReadPoint to) throws IOException;
+
+    /** As {@link #breakWarnings}, beside an answer that is ready. A failure becomes a warning, and does not cost that answer. */
+    default List<String> breakWarningsOrFailure(@Nullable TableName table, @Nullable ReadPoint from, ReadPoint to) {
+        try {
+            return breakWarnings(table, from, to);
+        } catch (IOException | StoreException e) {
+            return List.of("Changes may be missing: the breaks of this period cannot be read (" + ErrorCode.of(e)
+                    + "). Ask again later.");
+        }
+    }
 }

@@ -130,6 +130,7 @@ public final class DiffCommand extends BaseCommand {
         }
         UnknownTable.refuse(db, query.table());
         DiffTotals all = printer.end(totals);
+        breaks(db, first).forEach(messages()::warning);
         return explain(messages(), listing.notes(), all.counts().equals(DiffTotals.NONE.counts()), all);
     }
 
@@ -140,6 +141,14 @@ public final class DiffCommand extends BaseCommand {
         }
         notes.warnings().forEach(messages::warning);
         return empty && !notes.warnings().isEmpty() ? ExitCode.NO : exitCode(totals);
+    }
+
+    private List<String> breaks(Database db, @Nullable AsOf start) throws IOException {
+        return db.store()
+                .breakWarningsOrFailure(
+                        table.toRead(),
+                        start == null ? null : start.point(),
+                        period.end().point());
     }
 
     private record Listing(DiffTotals totals, SearchNotes notes) {}
@@ -217,6 +226,7 @@ public final class DiffCommand extends BaseCommand {
         }
         DiffTotals totals = printer.end(result.gaps());
         checked.printSummary(session(), query, verdict);
+        database().reading(db -> breaks(db, start)).forEach(messages()::warning);
         return exitCode(totals);
     }
 }

@@ -13,6 +13,7 @@ import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
 import io.blockdb.db.Hits;
+import io.blockdb.db.KeyRange;
 import io.blockdb.db.Query;
 import io.blockdb.service.EntryDetail;
 import io.blockdb.service.Moment;
@@ -169,8 +170,14 @@ public final class FindCommand extends RecordsCommand {
         return scanLimit == null && db instanceof EmbeddedDatabase ? query.scanMax(Long.MAX_VALUE) : query;
     }
 
-    private int count(Database db, Query query, OutputFormat format) throws IOException {
+    private Moment moment(Database db, Query query) throws IOException {
         Moment moment = AtOption.of(db, sinceExpired.with(at));
+        sinceExpired.noteForRange(db, at, query.table(), KeyRange.all()).ifPresent(messages()::note);
+        return moment;
+    }
+
+    private int count(Database db, Query query, OutputFormat format) throws IOException {
+        Moment moment = moment(db, query);
         SearchResultPage counted = moment.find(query, EntryDetail.KEY, session().cancellation()::check);
         noteIfNone(db, query, counted.count());
         noteGaps(counted);
@@ -235,7 +242,7 @@ public final class FindCommand extends RecordsCommand {
     private int print(Database db, Query query, OutputFormat format, long most) throws IOException {
         // One more than is shown, to know whether there are more.
         Query page = query.limit((int) Math.min(Query.LIMIT_MAX, most == Long.MAX_VALUE ? most : most + 1));
-        Moment moment = AtOption.of(db, sinceExpired.with(at));
+        Moment moment = moment(db, query);
         long written = 0;
         long examined = 0;
         boolean more = false;

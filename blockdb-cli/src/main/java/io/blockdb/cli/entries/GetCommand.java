@@ -205,6 +205,11 @@ public final class GetCommand extends BaseCommand {
             ErrorReport.NOT_FOUND.report(messages());
         }
         read.printSummary();
+        if (found.isEmpty() && sinceExpired.hides(at)) {
+            database()
+                    .reading(db -> sinceExpired.noteForKey(db, at, name, exact))
+                    .ifPresent(messages()::note);
+        }
         return value == null ? ExitCode.NO : ExitCode.DONE;
     }
 
@@ -245,6 +250,7 @@ public final class GetCommand extends BaseCommand {
         }
         if (found == null) {
             UnknownTable.note(db, name, messages());
+            sinceExpired.noteForKey(db, at, name, exact).ifPresent(messages()::note);
         }
         return Optional.ofNullable(found);
     }

@@ -21,6 +21,7 @@ import io.blockdb.proof.ProvedRevision;
 import io.blockdb.proof.StateQuestion;
 import io.blockdb.service.BlockRef;
 import io.blockdb.service.Entry;
+import io.blockdb.service.ReadPoint;
 import io.blockdb.text.TimeToLive;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
@@ -97,10 +98,22 @@ public final class HistoryCommand extends RecordsCommand {
         TableName name = table.toRead();
         byte[] bytes = key.bytes();
         if (proved.asked()) {
-            return proved(StateQuestion.history(name, bytes), format);
+            int exit = proved(StateQuestion.history(name, bytes), format);
+            database().reading(db -> breaks(db, name, bytes)).forEach(messages()::warning);
+            return exit;
         }
-        boolean found = database().reading(db -> print(db, name, bytes, format));
+        boolean found = database().reading(db -> {
+            boolean any = print(db, name, bytes, format);
+            breaks(db, name, bytes).forEach(messages()::warning);
+            return any;
+        });
         return found ? ExitCode.DONE : ErrorReport.NOT_FOUND.report(messages());
+    }
+
+    private List<String> breaks(Database db, TableName name, byte[] bytes) throws IOException {
+        ReadPoint end = to == null ? AtOption.asOf(at).point() : ReadPoint.NOW.time(to);
+        return db.store()
+                .breakWarningsOrFailure(name, from == null ? null : ReadPoint.NOW.time(from), end.only(name, bytes));
     }
 
     private int proved(StateQuestion question, OutputFormat format) throws IOException {

@@ -129,6 +129,7 @@ public final class ScanCommand extends RecordsCommand {
         long most = limit == null ? (terminal ? TERMINAL_LIMIT : 0) : limit;
         return database().reading(db -> {
             boolean none = scan(db, name, range, format, most == 0 ? Long.MAX_VALUE : most);
+            sinceExpired.noteForRange(db, at, name, range).ifPresent(messages()::note);
             if (none) {
                 UnknownTable.note(db, name, messages());
             }
@@ -155,6 +156,11 @@ public final class ScanCommand extends RecordsCommand {
             }
         }
         read.printSummary();
+        if (sinceExpired.hides(at)) {
+            database()
+                    .reading(db -> sinceExpired.noteForRange(db, at, question.table(), keys.range()))
+                    .ifPresent(messages()::note);
+        }
         return ExitCode.DONE;
     }
 
@@ -163,6 +169,7 @@ public final class ScanCommand extends RecordsCommand {
             SingleShardGuard.note(db, name, messages());
             long found = AtOption.of(db, sinceExpired.with(at))
                     .count(name, range, session().cancellation()::check);
+            sinceExpired.noteForRange(db, at, name, range).ifPresent(messages()::note);
             if (found == 0) {
                 UnknownTable.note(db, name, messages());
             }

@@ -93,6 +93,22 @@ public final class DiffCalls {
                 .reading(answer -> new DiffCalls().activityResult(answer, asked.cursor()));
     }
 
+    /** The warnings of the breaks in a period. A server of 0.4.0 lacks this route. */
+    public static ApiCall<List<String>> breaks(@Nullable TableName table, @Nullable ReadPoint from, ReadPoint to) {
+        ReadPoint.Keys keys = to.keys();
+        return ApiRequest.get("/api/v1/breaks")
+                .with("encoding", "base64")
+                .with("table", table)
+                .with(
+                        "key",
+                        keys == null || keys.list().size() != 1
+                                ? null
+                                : keys.list().get(0))
+                .with("from", start(from))
+                .with("to", to.text())
+                .reading(answer -> answer.items("breaks", String.class));
+    }
+
     private ActivityResult activityResult(ResponseFields answer, @Nullable String cursor)
             throws IOException, MalformedException {
         String next = answer.has("cursor") ? answer.text("cursor") : null;

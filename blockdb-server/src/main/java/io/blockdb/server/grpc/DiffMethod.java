@@ -96,6 +96,8 @@ record DiffMethod(RequestLimits requests) {
 
         private DiffResponse page(Moment moment) throws IOException {
             DiffResult result = moment.diff(from, query.limit((int) Math.min(left, query.limit())));
+            List<String> breaks =
+                    query.position() == null ? store.breakWarningsOrFailure(query.table(), from, to) : List.of();
             from = result.start();
             to = result.to().in(to);
             query = query.after(result.page().next());
@@ -104,7 +106,7 @@ record DiffMethod(RequestLimits requests) {
                     .setSince(Objects.toString(result.from(), ""))
                     .setAt(result.to().toString())
                     .setSearched(result.notes().searched())
-                    .addAllWarnings(result.notes().warnings());
+                    .addAllWarnings(result.notes().with(breaks).warnings());
             DiffTotals filtered = query.output() == DiffQuery.Content.TOTALS
                     ? totals
                     : result.page().totals();

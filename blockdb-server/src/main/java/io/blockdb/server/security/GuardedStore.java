@@ -21,6 +21,7 @@ import io.blockdb.service.EntryDetail;
 import io.blockdb.service.HostedStore;
 import io.blockdb.service.Moment;
 import io.blockdb.service.ReadPoint;
+import io.blockdb.service.Recording;
 import io.blockdb.service.Task;
 import io.blockdb.service.Tx;
 import io.blockdb.service.WriteResult;
@@ -33,6 +34,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.IntConsumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -418,5 +420,34 @@ public final class GuardedStore implements HostedStore {
     public DueCount countDue(TableName table, Duration period) throws IOException {
         guard.confirmAdmin();
         return store.countDue(table, period);
+    }
+
+    @Override
+    public Recording recording(TableName table, @Nullable ReadPoint from, ReadPoint to) throws IOException {
+        requireSeen(table, to);
+        return store.recording(table, from, to);
+    }
+
+    @Override
+    public List<String> breakWarnings(
+            @Nullable TableName table, @Nullable ReadPoint from, ReadPoint to, Predicate<TableName> shown)
+            throws IOException {
+        Caller caller = requireSeen(table, to);
+        return store.breakWarnings(table, from, to, shown.and(each -> caller.mayAudit() || caller.mayRead(each)));
+    }
+
+    /** Whoever may list the changes of a table may know its breaks. Null stands for any table. */
+    private Caller requireSeen(@Nullable TableName table, ReadPoint at) throws IOException {
+        Caller caller = Task.await(guard.current(at.consistency(), at.maxLagMillis()));
+        if (caller.mayAudit()) {
+            return caller;
+        }
+        if (table != null) {
+            caller.requireRead(table);
+        } else if (!caller.receiptRights().readsAll()
+                && caller.receiptRights().reads().isEmpty()) {
+            throw new ForbiddenException("the list of breaks requires the role reader, auditor or admin");
+        }
+        return caller;
     }
 }

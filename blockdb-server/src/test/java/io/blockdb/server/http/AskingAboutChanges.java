@@ -22,6 +22,16 @@ record AskingAboutChanges(Asking asking) {
         asking.request("put").body(put.replace("1", "true")).expect(201);
         asking.request("diff").with("table", "books").with("where", "n > 0").expect(200);
         asking.request("activity").with("where", "n > 0").with("limit", 2).expect(200);
+        asking.request("createTable")
+                .body("{\"name\":\"shop_position\",\"policy\":\"versioned\"}")
+                .expect(201);
+        asking.request("put")
+                .body("{\"table\":\"shop_position\",\"key\":\"table/shop.bills\",\"value\":\"{}\"}")
+                .expect(201);
+        asking.request("put").body(put.replace("books", "shop.bills")).expect(201);
+        asking.request("history").with("key", "k").with("table", "shop.bills").expect(200);
+        asking.request("diff").with("table", "shop.bills").expect(200);
+        asking.request("breaks").with("table", "shop.bills").with("key", "k").expect(200);
         byte[] tagged = Bookkeeping.tag(Bookkeeping.SOURCE_KEY.getBytes(UTF_8), null, "{\"n\":1}".getBytes(UTF_8));
         asking.request("put")
                 .body("{\"table\":\"shop_position\",\"key\":\"source\",\"value\":\"%s\"}"

@@ -120,6 +120,7 @@ class RightsTest {
                     rows(PROVES, "GET /api/v1/tx/{tx_id}/receipt", "GET /api/v1/ledger/batch?sequence=SEQUENCE"),
                     rows(KNOWN, "GET /api/v1/ledger/recent", "POST /api/v1/ledger/written {\"request_id\":\"r\"}"),
                     rows(PROVES, "GET /api/v1/activity?table=t"),
+                    rows(PROVES, "GET /api/v1/breaks?table=t"),
                     rows(PROVES, "GET /api/v1/ledger/moment?table=t", "GET /api/v1/diff?table=t"),
                     rows(PROVES, "GET /api/v1/state/key/<key>?table=t", "GET /api/v1/state/history/<key>?table=t"),
                     rows(PROVES, "GET /api/v1/state/scan?table=t", "GET /api/v1/evidence?table=t"),

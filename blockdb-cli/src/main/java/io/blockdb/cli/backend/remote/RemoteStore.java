@@ -8,6 +8,7 @@ import io.blockdb.client.wire.ApiCall;
 import io.blockdb.client.wire.ApiConnection;
 import io.blockdb.client.wire.CallException;
 import io.blockdb.client.wire.CancellableOperation;
+import io.blockdb.client.wire.DiffCalls;
 import io.blockdb.client.wire.EntryCalls;
 import io.blockdb.client.wire.IdempotentWriter;
 import io.blockdb.client.wire.ResponseFields;
@@ -19,6 +20,7 @@ import io.blockdb.db.DueCount;
 import io.blockdb.db.Operation;
 import io.blockdb.db.WriteBatch;
 import io.blockdb.db.results.TableCreation;
+import io.blockdb.service.ErrorCode;
 import io.blockdb.service.Moment;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.service.Store;
@@ -196,5 +198,12 @@ public final class RemoteStore implements Store {
     @Override
     public DueCount countDue(TableName table, Duration period) throws IOException {
         return execute(AdminCalls.countDue(table, period));
+    }
+
+    @Override
+    public List<String> breakWarnings(@Nullable TableName table, @Nullable ReadPoint from, ReadPoint to)
+            throws IOException {
+        return execute(DiffCalls.breaks(table, from, to).in(ledger).orEmpty(ErrorCode.NOT_FOUND))
+                .orElse(List.of());
     }
 }

@@ -1,5 +1,6 @@
 package io.blockdb.server.http.routes;
 
+import com.fasterxml.jackson.core.JsonGenerator;
 import io.blockdb.base.TableName;
 import io.blockdb.db.ActivityQuery;
 import io.blockdb.db.DiffQuery;
@@ -11,6 +12,7 @@ import io.blockdb.server.http.Route;
 import io.blockdb.server.http.RouteAccess;
 import io.blockdb.server.http.json.DiffJson;
 import io.blockdb.server.http.json.NameValidator;
+import io.blockdb.server.http.json.RecordJson;
 import io.blockdb.server.proofs.LedgerTarget;
 import io.blockdb.service.ActivityRequest;
 import io.blockdb.service.ActivityResult;
@@ -36,7 +38,25 @@ record DiffResource(LedgerResolver targets, SnapshotRead reading) {
     List<Route> routes() {
         return List.of(
                 new Route(HandlerType.GET, "/api/v1/diff", RouteAccess.READ, targets.all(this::diff)),
-                new Route(HandlerType.GET, "/api/v1/activity", RouteAccess.READ, targets.all(this::activity)));
+                new Route(HandlerType.GET, "/api/v1/activity", RouteAccess.READ, targets.all(this::activity)),
+                new Route(HandlerType.GET, "/api/v1/breaks", RouteAccess.READ, targets.all(this::breaks)));
+    }
+
+    private void breaks(Context ctx, LedgerTarget target) throws IOException {
+        String key = ctx.queryParam("key");
+        TableName table = ctx.queryParam("table") == null && key == null ? null : HttpArguments.table(ctx);
+        ReadPoint from = ctx.queryParam("from") == null ? null : SnapshotRead.point(ctx, "from", target, key != null);
+        ReadPoint end = SnapshotRead.point(ctx, "to", target, key != null);
+        ReadPoint to = key == null
+                ? end
+                : end.only(
+                        HttpArguments.table(ctx),
+                        NameValidator.checkedKey(HttpArguments.encoding(ctx).decode("key", key), "key"));
+        HttpReplies.when(ctx, target.guard().confirm(to.consistency(), to.maxLagMillis()), caller -> {
+            RequestMemory.of(ctx).awaitTurn();
+            List<String> warnings = target.store().breakWarnings(table, from, to);
+            HttpReplies.large(ctx, json -> RecordJson.field(json, "breaks", warnings));
+        });
     }
 
     private void activity(Context ctx, LedgerTarget target) throws IOException {
@@ -134,9 +154,13 @@ record DiffResource(LedgerResolver targets, SnapshotRead reading) {
                             .with(unknownTable(
                                     Task.await(target.store().read(SnapshotRead.current(ctx))), query.table()))
                     : result.notes();
+            List<String> breaks = query.position() == null
+                    ? target.store().breakWarningsOrFailure(query.table(), from, to)
+                    : List.of();
             HttpReplies.large(ctx, json -> {
                 DiffJson out = new DiffJson(json, result.names(), HttpArguments.encoding(ctx));
                 out.head(query, new DiffResult(result.from(), result.to(), result.page(), result.names(), notes));
+                writeBreaks(json, breaks);
                 json.writeArrayFieldStart("changes");
                 for (RecordChange change : result.page().changes()) {
                     out.change(change, ledgers.get(target.store().shardOf(query.table(), change.key())));
@@ -145,5 +169,12 @@ record DiffResource(LedgerResolver targets, SnapshotRead reading) {
                 json.writeStringField("cursor", DiffCursor.text(result, query, ledgers));
             });
         });
+    }
+
+    /** They are not among the warnings, with which released clients fail an empty search. */
+    static void writeBreaks(JsonGenerator json, List<String> breaks) throws IOException {
+        if (!breaks.isEmpty()) {
+            RecordJson.field(json, "breaks", breaks);
+        }
     }
 }

@@ -20,6 +20,7 @@ import io.blockdb.server.http.json.NameValidator;
 import io.blockdb.server.http.json.PaginationCursor;
 import io.blockdb.server.proofs.LedgerTarget;
 import io.blockdb.server.proofs.ProofService;
+import io.blockdb.service.Consistency;
 import io.blockdb.service.Entry;
 import io.blockdb.service.EntryDetail;
 import io.blockdb.service.Moment;
@@ -133,10 +134,15 @@ record ReadResource(LedgerResolver targets, SnapshotRead reading, ProofService p
             if (page.revisions().isEmpty()) {
                 throw EntryJson.notFound(key);
             }
+            // This member has just become as current as was asked.
+            ReadPoint end =
+                    SnapshotRead.asked(ctx, target, true).only(table, key).consistency(Consistency.EVENTUAL, 0);
+            List<String> breaks = from == null ? target.store().breakWarningsOrFailure(table, null, end) : List.of();
             HttpReplies.large(ctx, json -> {
                 EntryJson.key(json, key, encoding);
                 json.writeStringField("table", table.toString());
                 json.writeStringField("ledger_id", ledger);
+                DiffResource.writeBreaks(json, breaks);
                 json.writeArrayFieldStart("revisions");
                 for (Entry revision : page.revisions()) {
                     EntryJson.past(json, revision, encoding);

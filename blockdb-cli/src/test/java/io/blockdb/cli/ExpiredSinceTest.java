@@ -1,0 +1,53 @@
+package io.blockdb.cli;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.blockdb.server.Server;
+import io.blockdb.server.config.ServerConfig;
+import io.blockdb.testing.Await;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A read of the past says when it leaves out a record that has expired since. */
+@Tag("gate")
+final class ExpiredSinceTest {
+    @Test
+    void theNoteNamesTheOptionOnlyIfItHelps(@TempDir Path temp) throws Exception {
+        CliHarness cli = new CliHarness(temp);
+        cli.run("put", "kept", "{}").done();
+        String height = cli.run("put", "offer", "{}", "--ttl", "2s", "-o", "json")
+                .done()
+                .replaceAll("(?s).*\"height\":(\\d+).*", "$1");
+        Await.await("the expiry", () -> cli.run("get", "offer").exit() == 1);
+        assertNotes(cli, " --at " + height);
+        try (Server server = Server.start(ServerConfig.of(
+                Map.of("database.data_dir", temp.toString(), "server.port", "0", "server.shutdown_timeout", "0s")))) {
+            assertNotes(
+                    cli.unset("BLOCKDB_DATA_DIR").set("BLOCKDB_URL", "http://127.0.0.1:" + server.port()),
+                    " --at " + height);
+        }
+    }
+
+    private static void assertNotes(CliHarness cli, String at) {
+        for (String read : List.of("get offer", "scan", "scan --count", "find", "find --count")) {
+            assertTrue(hasNote(cli, read + at), read);
+            assertFalse(hasNote(cli, read + at + " --since-expired"), read);
+            assertFalse(hasNote(cli, read), read);
+        }
+        assertFalse(hasNote(cli, "get never" + at));
+        assertFalse(hasNote(cli, "scan --prefix k" + at));
+        assertEquals("1\n", cli.run(("scan --count" + at).split(" ")).out());
+        assertEquals(
+                "2\n", cli.run(("scan --count --since-expired" + at).split(" ")).done());
+    }
+
+    private static boolean hasNote(CliHarness cli, String command) {
+        return cli.run(command.split(" ")).err().contains("--since-expired includes");
+    }
+}

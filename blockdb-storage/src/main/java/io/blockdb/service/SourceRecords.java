@@ -1,0 +1,267 @@
+package io.blockdb.service;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import io.blockdb.base.TableName;
+import io.blockdb.db.KeyRange;
+import io.blockdb.db.format.SystemTables;
+import io.blockdb.service.Recording.Kind;
+import io.blockdb.service.Recording.Source;
+import io.blockdb.service.Recording.Span;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.BiConsumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads what followers and relays say about their tables. docs/formats.md has these records. Clients write them, so any value
+ * may be malformed, and then says nothing.
+ *
+ * <p>Threading: one thread at a time.
+ */
+public final class SourceRecords {
+    /** With a table's name, the key of its breaks in a follower's table of positions. */
+    public static final String BREAKS_PREFIX = "breaks/";
+
+    /** With a table's name, it begins the key by which a follower or a relay says that it writes that table. */
+    public static final String TABLE_PREFIX = "table/";
+
+    /** With a source's id, it begins the keys of the times that its relays have reached. */
+    public static final String REACHED_PREFIX = "reached/";
+
+    private static final JsonFactory JSON = new JsonFactory();
+    private static final int PAGE_REVISIONS = 100;
+    private static final int PAGE_BYTES = 1 << 20;
+
+    /** These bound the memory for a foreign value. */
+    private static final int FIELDS_MAX = 50_000;
+
+    private static final int PATH_LENGTH_MAX = 32;
+    private static final Span UNCONFIRMED = new Span(Kind.UNCONFIRMED, 0, 0, 0);
+
+    private final List<Moment> present;
+    private final List<Moment> end;
+    private final @Nullable TableName only;
+
+    /**
+     * @param present has the breaks, because most are noticed after their time
+     * @param end has the reached times; empty if the period ends before the first block
+     * @param only null for all tables
+     */
+    SourceRecords(List<Moment> present, List<Moment> end, @Nullable TableName only) {
+        this.present = present;
+        this.end = end;
+        this.only = only;
+    }
+
+    /** The value of a follower's record of breaks. */
+    public static byte[] encodeBreaks(List<Span> breaks) {
+        return SystemTables.json(json -> {
+            json.writeArrayFieldStart("breaks");
+            for (Span span : breaks) {
+                json.writeStartObject();
+                json.writeStringField("kind", span.kind().toString());
+                json.writeNumberField("from", span.from());
+                json.writeNumberField("until", span.until());
+                json.writeEndObject();
+            }
+            json.writeEndArray();
+        });
+    }
+
+    /** The breaks of such a value, oldest first. A kind of a later release counts as a gap. */
+    public static List<Span> decodeBreaks(byte @Nullable [] value, long noticed) {
+        Map<String, String> fields = fields(value);
+        List<Span> breaks = new ArrayList<>();
+        for (String at; fields.containsKey((at = "/breaks/" + breaks.size()) + "/kind"); ) {
+            String word = fields.get(at + "/kind");
+            Kind kind = Stream.of(Kind.LOAD, Kind.WAITING, Kind.UNCONFIRMED)
+                    .filter(each -> each.toString().equals(word))
+                    .findFirst()
+                    .orElse(Kind.GAP);
+            breaks.add(new Span(kind, number(fields, at + "/from"), number(fields, at + "/until"), noticed));
+        }
+        return breaks;
+    }
+
+    /** The tables of one follower, each with its breaks of all times. */
+    Map<String, Recording> ofFollower(TableName positions) throws IOException {
+        Map<String, List<Span>> tables = breaksIn(positions);
+        if (number(get(present, positions, "position"), "/reached") == 0) {
+            // It may be of an older release, which records no breaks.
+            for (String table : tablesOf(positions)) {
+                tables.computeIfAbsent(table, unused -> new ArrayList<>()).add(UNCONFIRMED);
+            }
+        }
+        Map<String, String> position = get(end, positions, "position");
+        long reached = number(position, position.containsKey("/reached") ? "/reached" : "/latest");
+        Map<String, Recording> found = new TreeMap<>();
+        for (Map.Entry<String, List<Span>> table : tables.entrySet()) {
+            // The rows that a migration has rewritten arrive only with the table's comparison.
+            long doubted = position.containsKey("/doubts")
+                    ? number(get(end, positions, TABLE_PREFIX + table.getKey()), "/doubt/since")
+                    : 0;
+            Span first = table.getValue().get(0);
+            found.put(
+                    table.getKey(),
+                    new Recording(
+                            Source.POSTGRESQL,
+                            first.kind() == Kind.LOAD ? first.until() : 0,
+                            doubted == 0 ? reached : Math.min(reached, doubted),
+                            table.getValue()));
+        }
+        return found;
+    }
+
+    /** One table gets the breaks of all revisions, so that no later write hides one. For all tables that would cost too much. */
+    private Map<String, List<Span>> breaksIn(TableName positions) throws IOException {
+        Map<String, List<Span>> tables = new TreeMap<>();
+        if (only == null) {
+            scan(positions, BREAKS_PREFIX, "", (table, value) -> tables.put(table, decodeBreaks(value, 0)));
+        } else {
+            Map<String, Span> all = new LinkedHashMap<>();
+            for (Moment moment : present) {
+                for (long next = 0; next >= 0; ) {
+                    Moment.History page =
+                            moment.history(positions, bytes(BREAKS_PREFIX + only), next, PAGE_REVISIONS, PAGE_BYTES);
+                    page.revisions().stream()
+                            .flatMap(entry ->
+                                    decodeBreaks(
+                                            entry.revision().value(),
+                                            entry.requirePlace().timestamp())
+                                            .stream())
+                            .forEach(span -> all.merge(span.kind() + "/" + span.from(), span, SourceRecords::revised));
+                    next = page.next();
+                }
+            }
+            tables.put(only.toString(), new ArrayList<>(all.values()));
+        }
+        tables.values().removeIf(List::isEmpty);
+        return tables;
+    }
+
+    /** A break can end or grow, but never shrink. */
+    private static Span revised(Span older, Span newer) {
+        return new Span(older.kind(), older.from(), Math.max(older.until(), newer.until()), older.noticed());
+    }
+
+    private Set<String> tablesOf(TableName positions) throws IOException {
+        Set<String> names = new TreeSet<>();
+        scan(positions, TABLE_PREFIX, Objects.toString(only, ""), (table, value) -> names.add(table));
+        // Release 0.3.0 lists its tables in one record.
+        get(present, positions, Bookkeeping.SOURCE_KEY).forEach((path, text) -> {
+            if (path.matches("/tables/\\d+/name")) {
+                names.add(text);
+            }
+        });
+        names.removeIf(name -> !isAsked(name));
+        return names;
+    }
+
+    /** The relayed tables. Of a table's sources, the last one to begin counts: a source gets a new id when it starts anew. */
+    Map<String, Recording> ofRelays() throws IOException {
+        Map<String, TreeMap<Long, String>> tables = new TreeMap<>();
+        scan(Bookkeeping.TABLE_OF_RELAY, TABLE_PREFIX, only == null ? "" : only + "/", (key, value) -> {
+            int slash = key.lastIndexOf('/');
+            if (slash > 0 && isAsked(key.substring(0, slash))) {
+                tables.computeIfAbsent(key.substring(0, slash), unused -> new TreeMap<>())
+                        .put(number(fields(value), "/micros"), key.substring(slash + 1));
+            }
+        });
+        Map<String, Recording> found = new TreeMap<>();
+        for (Map.Entry<String, TreeMap<Long, String>> table : tables.entrySet()) {
+            long reached = 0;
+            for (String source : table.getValue().descendingMap().values()) {
+                reached = reached == 0 ? reachedBy(source) : reached;
+            }
+            found.put(
+                    table.getKey(),
+                    new Recording(Source.OUTBOX, table.getValue().firstKey(), reached, List.of()));
+        }
+        return found;
+    }
+
+    private long reachedBy(String source) throws IOException {
+        KeyRange times = KeyRange.prefix(bytes(REACHED_PREFIX + source + "/"));
+        long reached = 0;
+        for (Moment moment : end) {
+            try (ScanCursor newest =
+                    moment.scan(new StoreScan(Bookkeeping.TABLE_OF_RELAY, times, EntryDetail.VALUE, true, false, 1))) {
+                if (newest.next()) {
+                    reached = Math.max(
+                            reached, number(fields(newest.entry().revision().value()), "/micros"));
+                }
+            }
+        }
+        return reached;
+    }
+
+    private boolean isAsked(String table) {
+        return only == null || only.toString().equals(table);
+    }
+
+    /** Visits the present records whose keys begin with a prefix and a start. The visitor gets each key without the prefix. */
+    private void scan(TableName table, String prefix, String start, BiConsumer<String, byte @Nullable []> visitor)
+            throws IOException {
+        for (Moment moment : present) {
+            try (ScanCursor records =
+                    moment.scan(StoreScan.of(table, KeyRange.prefix(bytes(prefix + start)), EntryDetail.VALUE))) {
+                while (records.next()) {
+                    visitor.accept(
+                            new String(records.key(), UTF_8).substring(prefix.length()),
+                            records.entry().revision().value());
+                }
+            }
+        }
+    }
+
+    private static byte[] bytes(String key) {
+        return key.getBytes(UTF_8);
+    }
+
+    private static Map<String, String> get(List<Moment> moments, TableName table, String key) throws IOException {
+        for (Moment moment : moments) {
+            Entry entry = moment.get(table, bytes(key), EntryDetail.VALUE);
+            if (entry != null) {
+                return fields(entry.revision().value());
+            }
+        }
+        return Map.of();
+    }
+
+    /** The texts and numbers of a value's first three levels, by their JSON pointers. */
+    private static Map<String, String> fields(byte @Nullable [] value) {
+        Map<String, String> fields = new HashMap<>();
+        try (JsonParser in = JSON.createParser(Objects.requireNonNullElse(value, new byte[0]))) {
+            for (JsonToken token; fields.size() < FIELDS_MAX && (token = in.nextToken()) != null; ) {
+                if (token.isScalarValue() && in.getParsingContext().getNestingDepth() <= 3) {
+                    String path = in.getParsingContext().pathAsPointer().toString();
+                    if (path.length() <= PATH_LENGTH_MAX) {
+                        fields.put(path, in.getText());
+                    }
+                }
+            }
+            return fields;
+        } catch (IOException noJson) {
+            return Map.of();
+        }
+    }
+
+    /** 0 unless the field has a plausible time. */
+    private static long number(Map<String, String> fields, String path) {
+        String text = fields.getOrDefault(path, "");
+        return text.matches("[0-9]{1,17}") ? Long.parseLong(text) : 0;
+    }
+}

@@ -69,6 +69,7 @@ class ArchitectureTest extends ModuleRules {
             "state",
             "erasure",
             "stateproofs",
+            "totals",
             "find.execution",
             "diff",
             "commit",

@@ -63,6 +63,28 @@ final class AnswerSelector {
         }
     }
 
+    /** Also selects the records whose {@link Corrections} are of other kinds than the question's. Totals count those, too. */
+    void addCorrections() throws IOException {
+        DiffQuery query = DiffQuery.of(question.table()).keysOnly();
+        do {
+            DiffPage page = to.diff(from, query);
+            for (RecordChange change : page.changes()) {
+                if (hasCorrection(change)) {
+                    addRecord(change);
+                }
+            }
+            query = query.after(page.next());
+        } while (query.position() != null);
+    }
+
+    /** A record with more events than are listed has several writes among them. */
+    private static boolean hasCorrection(RecordChange change) {
+        long writes = change.events().stream()
+                .filter(event -> event.kind() != RecordChange.Kind.EXPIRED && event.kind() != RecordChange.Kind.ERASED)
+                .count();
+        return writes > (change.baseSequence() < 0 ? 1 : 0);
+    }
+
     /** The selected entries that lie in the period. */
     NavigableSet<Long> writes() {
         return sequences.tailSet(from.sequence(), true);
@@ -92,7 +114,8 @@ final class AnswerSelector {
     }
 
     private void selectHits() throws IOException {
-        Snapshot state = question.text("since_expired").isEmpty() ? to : to.withSinceExpired();
+        // The file's own date decides what has expired, so that the question has the same answer later.
+        Snapshot state = (question.text("since_expired").isEmpty() ? to.dated(request.made()) : to).withSinceExpired();
         Query query = question.search();
         KeyRange range = question.range();
         do {

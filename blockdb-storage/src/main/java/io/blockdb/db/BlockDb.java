@@ -70,7 +70,7 @@ public final class BlockDb implements AutoCloseable {
 
     private BlockDb(Components parts) {
         this.parts = parts;
-        this.engine = new Engine(parts.state, parts.appender, () -> ifOpen().signing);
+        this.engine = new Engine(parts.state, parts.appender, parts.totals, () -> ifOpen().signing);
         this.transactions =
                 new Transactions(this::present, parts.state.catalog(), parts.writePath, parts.state.timings());
         this.shard = new ShardLedger(parts.state, parts.views, parts.writePath);

@@ -13,6 +13,7 @@ import io.blockdb.db.rules.DeletedKeys;
 import io.blockdb.db.signing.SigningService;
 import io.blockdb.db.state.EntryCounter;
 import io.blockdb.db.state.LedgerState;
+import io.blockdb.db.totals.TotalsRecorder;
 import io.blockdb.ledger.DiskFullException;
 import io.blockdb.ledger.ErasedValues;
 import io.blockdb.ledger.LedgerBlock;
@@ -41,12 +42,14 @@ import org.jspecify.annotations.Nullable;
 public final class Engine {
     private final LedgerState state;
     private final EntryCounter counter;
+    private final TotalsRecorder totals;
     private final BlockAppender appender;
     private final Supplier<SigningService> signing;
 
-    Engine(LedgerState state, BlockAppender appender, Supplier<SigningService> signing) {
+    Engine(LedgerState state, BlockAppender appender, TotalsRecorder totals, Supplier<SigningService> signing) {
         this.state = state;
         this.counter = new EntryCounter(state, EntryCounter.BYTES_PER_CALL);
+        this.totals = totals;
         this.appender = appender;
         this.signing = signing;
     }
@@ -233,6 +236,11 @@ public final class Engine {
      */
     public long count(TableName table, long start, long end) throws IOException {
         return counter.count(table, start, end);
+    }
+
+    /** The totals of the tables. */
+    public TotalsRecorder totals() {
+        return totals;
     }
 
     /**

@@ -15,6 +15,7 @@ import io.blockdb.proof.EntryLeaf;
 import io.blockdb.proof.ShardLayout;
 import io.blockdb.proof.StateRoot;
 import io.blockdb.proof.VerifierKey;
+import io.blockdb.proof.evidence.Totals;
 import java.time.Duration;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -208,6 +209,9 @@ public sealed interface Operation {
 
     /** Records the root of a proved table. */
     record AddRoot(TableName table, StateRoot root) implements Operation {}
+
+    /** Records the totals of a table, unless it has some for that block. It is the only operation of its batch. */
+    record AddTotals(TableName table, Totals totals) implements Operation {}
 
     /** Makes this ledger one of the shards of a cluster. That is final. */
     record DeclareShards(ShardLayout layout) implements Operation {}

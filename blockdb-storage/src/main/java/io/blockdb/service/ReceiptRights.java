@@ -6,6 +6,7 @@ import io.blockdb.base.TableName;
 import io.blockdb.proof.JsonReader;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.ShardLayout;
+import io.blockdb.proof.evidence.Totals;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -30,7 +31,7 @@ public record ReceiptRights(String author, boolean audits, boolean readsAll, Lis
 
     /**
      * Whether the caller may get the receipt of an entry. A reader of a table also gets those of the system entries that
-     * say something about that table: its policy, its roots, and its erasures. Every verifier needs the layout.
+     * say something about that table: its policy, its roots, its totals, and its erasures. Every verifier needs the layout.
      *
      * @param erasure the value of the entry, if it is an erasure
      */
@@ -40,6 +41,9 @@ public record ReceiptRights(String author, boolean audits, boolean readsAll, Lis
         }
         if (ABOUT_TABLES.contains(table)) {
             return isRead(new String(key, UTF_8));
+        }
+        if (table.equals(Totals.TABLE)) {
+            return isRead(Totals.tableIn(key));
         }
         if (table.equals(ERASURES)) {
             return erasure != null && isRead(erasedTable(erasure));

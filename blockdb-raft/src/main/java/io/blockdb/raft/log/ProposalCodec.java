@@ -23,6 +23,7 @@ import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.ShardLayout;
 import io.blockdb.proof.StateRoot;
 import io.blockdb.proof.VerifierKey;
+import io.blockdb.proof.evidence.Totals;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -88,6 +89,7 @@ public final class ProposalCodec {
     private static final int SET_GROUP = 39;
     private static final int SKIPS_DELETED_KEYS = 40;
     private static final int RECORD_BREAK = 41;
+    private static final int ADD_TOTALS = 42;
 
     private ProposalCodec() {}
 
@@ -196,6 +198,8 @@ public final class ProposalCodec {
             out.u8(SET_IMPLICIT_TABLES).u8(set.allowed() ? 1 : 0);
         } else if (operation instanceof Operation.AddRoot add) {
             out.u8(ADD_ROOT).text(add.table().toString()).sized(add.root().encode());
+        } else if (operation instanceof Operation.AddTotals add) {
+            out.u8(ADD_TOTALS).text(add.table().toString()).sized(add.totals().encode());
         } else if (operation instanceof Operation.AddKey add) {
             out.u8(ADD_KEY).text(add.key().toString());
             out.text(add.node());
@@ -389,6 +393,7 @@ public final class ProposalCodec {
             case SET_RULE -> new Operation.SetRule(table(in), in.text());
             case SET_IMPLICIT_TABLES -> new Operation.SetImplicitTables(in.u8() == 1);
             case ADD_ROOT -> new Operation.AddRoot(table(in), StateRoot.parse(in.sized()));
+            case ADD_TOTALS -> new Operation.AddTotals(table(in), Totals.parse(in.sized()));
             case ADD_KEY -> new Operation.AddKey(VerifierKey.parse(in.text()), in.text());
             case RETIRE_KEY -> new Operation.RetireKey(VerifierKey.parse(in.text()), in.text());
             case ERASE -> new Operation.Erase(in.i64(), in.text());

@@ -18,8 +18,13 @@ public enum FoundWrites {
     UNKNOWN,
     SOME;
 
-    private static final Set<TableName> UPKEEP =
-            Set.of(SystemTables.KEYS, SystemTables.FORMAT, SystemTables.STATE, SystemTables.PARTS, SystemTables.BREAKS);
+    private static final Set<TableName> UPKEEP = Set.of(
+            SystemTables.KEYS,
+            SystemTables.FORMAT,
+            SystemTables.STATE,
+            SystemTables.TOTALS,
+            SystemTables.PARTS,
+            SystemTables.BREAKS);
 
     /** Whether a block has such a write. */
     public static boolean areIn(LedgerBlock block) throws CorruptionException {

@@ -29,6 +29,7 @@ import io.blockdb.proof.Origin;
 import io.blockdb.proof.SigningKey;
 import io.blockdb.proof.StateRoot;
 import io.blockdb.proof.VerifierKey;
+import io.blockdb.proof.evidence.Totals;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Collections;
@@ -192,6 +193,19 @@ class ProposalCodecTest {
         ByteReader in = reader(bytes);
         ProposalHeader.read(in);
         assertEquals(HexFormat.of().formatHex(bytes), HexFormat.of().formatHex(encode(ProposalCodec.read(in))));
+    }
+
+    @Test
+    void totalsHaveFixedBytes() throws IOException {
+        Totals totals = new Totals(9, 3, 2);
+        List<Operation> operations = List.of(new Operation.AddTotals(NOTES, totals));
+        byte[] bytes = encode(List.of(new Batch("", operations, List.of(Batch.NO_SALT), null)));
+        assertEquals(
+                "01000001" + "2a056e6f746573" + "2d" + HexFormat.of().formatHex(totals.encode()) + "00",
+                HexFormat.of().formatHex(bytes, ProposalHeader.LENGTH, bytes.length));
+        ByteReader in = reader(bytes);
+        ProposalHeader.read(in);
+        assertEquals(operations, ProposalCodec.read(in).get(0).operations());
     }
 
     @Test

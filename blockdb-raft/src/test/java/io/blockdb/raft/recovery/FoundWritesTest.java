@@ -72,7 +72,7 @@ class FoundWritesTest {
     }
 
     @Test
-    void keysBreaksAndErasuresByAgeDoNotCount(@TempDir Path root) throws IOException {
+    void keysBreaksTotalsAndErasuresByAgeDoNotCount(@TempDir Path root) throws IOException {
         Options options = Options.defaults()
                 .withEnvironment(Environment.system().withCalendar(() -> now))
                 .withBackgroundErasure(false);
@@ -83,6 +83,8 @@ class FoundWritesTest {
             db.put(TABLE, KEY, KEY);
             assertNewBlocks(true, db);
             db.shard().record(Break.after(Break.Kind.RECOVERED, db.engine().head(), 1));
+            assertNewBlocks(false, db);
+            db.engine().totals().record(TABLE, 2, 3, true);
             assertNewBlocks(false, db);
             db.rotateKey();
             assertNewBlocks(false, db);

@@ -81,11 +81,12 @@ final class BreakWriter {
                 || mayComeFromReader(batch));
     }
 
-    /** A reader can cause a root, the end of a transaction without writes, and its own first login, each with its level. */
+    /** A reader can cause a root, totals, the end of a transaction without writes, and its own first login, each with its level. */
     private static boolean mayComeFromReader(Batch batch) {
         return last(batch) instanceof Operation.SetIdentity
                 || batch.operations().stream()
                         .allMatch(each -> each instanceof Operation.AddRoot
+                                || each instanceof Operation.AddTotals
                                 || each instanceof Operation.EndTransaction
                                 || each instanceof Operation.Step
                                 || each instanceof Operation.RaiseLevel);

@@ -253,10 +253,7 @@ public final class WritePath {
         Batch batch = BreakWriter.batchOf(added);
         breaks.add(List.of(added));
         members.shareBreaks(breaks.waiting());
-        // Without its cluster, a ledger does not know whether other members have survived with more blocks.
-        boolean mayFork = members instanceof OfflineMemberReplication
-                || (members instanceof LocalReplication && breaks.isRestoredFromCluster());
-        if (!mayFork && BreakWriter.canWrite(state, members)) {
+        if (!mayFork() && BreakWriter.canWrite(state, members)) {
             try {
                 Commit unused = commits.commit(batch);
             } catch (RefusedException e) {
@@ -268,6 +265,28 @@ public final class WritePath {
                 // The break is stored and in force, and the next write tries again.
             }
         }
+    }
+
+    /** Without its cluster, a ledger does not know whether other members have survived with more blocks. */
+    private boolean mayFork() throws IOException {
+        return replication instanceof OfflineMemberReplication
+                || (replication instanceof LocalReplication && breaks.isRestoredFromCluster());
+    }
+
+    /**
+     * Whether the database may add an entry of its own that needs a level of the rules.
+     *
+     * @throws RefusedException if a member runs an older release, or has not said which
+     */
+    public boolean mayWriteUpkeep(int level) throws IOException {
+        if (replication == null || mayFork()) {
+            return false;
+        }
+        if (state.level() >= level) {
+            return true;
+        }
+        replication.requireLevel(level); // Asks the members now.
+        return replication.allKnow(level);
     }
 
     /** As {@code Store.define}. Raises the level of the rules in the same batch, so that a refusal leaves it as it was. */

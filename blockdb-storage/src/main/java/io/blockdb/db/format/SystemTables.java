@@ -8,6 +8,7 @@ import io.blockdb.base.CorruptionException;
 import io.blockdb.base.TableName;
 import io.blockdb.proof.EntryLeaf;
 import io.blockdb.proof.StateRoot;
+import io.blockdb.proof.evidence.Totals;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -39,6 +40,7 @@ public final class SystemTables {
     public static final TableName SWEEPS = TableName.of("_sweeps");
     public static final TableName RULES = TableName.of("_rules");
     public static final TableName BREAKS = TableName.of("_breaks");
+    public static final TableName TOTALS = Totals.TABLE;
 
     /** The tables whose entries change the rules for later entries. */
     public static final Set<TableName> KNOWN = Set.of(
@@ -56,6 +58,7 @@ public final class SystemTables {
             SWEEPS,
             RULES,
             BREAKS,
+            TOTALS,
             STATE);
 
     /** The author of the entries that a restore adds. No principal has such an id. */

@@ -25,6 +25,7 @@ import io.blockdb.db.erasure.SpaceReclaimer;
 import io.blockdb.db.find.execution.FieldIndexVerifier;
 import io.blockdb.db.find.execution.FieldIndexes;
 import io.blockdb.db.find.execution.UniqueLookup;
+import io.blockdb.db.format.BackupFormat;
 import io.blockdb.db.format.Break;
 import io.blockdb.db.format.BreaksFile;
 import io.blockdb.db.format.DataDirectory;
@@ -40,6 +41,7 @@ import io.blockdb.db.state.LedgerState;
 import io.blockdb.db.state.ReadViewFactory;
 import io.blockdb.db.state.StatsReader;
 import io.blockdb.db.stateproofs.TableProvers;
+import io.blockdb.db.totals.TotalsRecorder;
 import io.blockdb.db.verify.Scrubber;
 import io.blockdb.db.verify.Verifier;
 import io.blockdb.io.FileSystem;
@@ -73,6 +75,7 @@ public final class Components implements Closeable {
     public final WritePath writePath;
     public final SigningService signing;
     public final TableProvers provers;
+    public final TotalsRecorder totals;
     public final BlockInfoCache blocks;
     public final ReadViewFactory views;
     public final ErasureOperations erasures;
@@ -126,6 +129,8 @@ public final class Components implements Closeable {
         this.signing = new SigningService(directory, options, state, thefts, own, replication, state.duties());
         state.throttle().setSource("read_back", signing::pressure);
         this.provers = new TableProvers(directory, options, state, signing, own, replication);
+        this.totals = new TotalsRecorder(
+                state, own, this::mayWriteUpkeep, options.environment().clock(), TotalsRecorder.STEPS_PER_CALL);
         this.erasures =
                 new ErasureOperations(state, directory, options.environment().fileSystem());
         this.frameIndexes = new FrameIndexWriter(state, options, state.duties());
@@ -203,6 +208,15 @@ public final class Components implements Closeable {
             state.fail(e);
             return StepResult.stopped(String.valueOf(e.getMessage()));
         }
+    }
+
+    /** A block in a backup copy would give the ledger a second history. */
+    private boolean mayWriteUpkeep(int level) throws IOException {
+        FileSystem files = options.environment().fileSystem();
+        return !options.readOnly()
+                && !files.exists(directory.root().resolve(BackupFormat.FILE_NAME))
+                && !files.exists(directory.root().resolve(BackupFormat.PART_NAME))
+                && writePath.mayWriteUpkeep(level);
     }
 
     /** As {@code BlockDb.reportStolenKey}. */

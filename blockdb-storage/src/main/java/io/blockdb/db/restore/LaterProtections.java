@@ -60,6 +60,7 @@ final class LaterProtections {
             Map.entry(SystemTables.SHARDS, Reader.NOTHING),
             // These describe entries that the restored ledger lacks.
             Map.entry(SystemTables.STATE, Reader.NOTHING),
+            Map.entry(SystemTables.TOTALS, Reader.NOTHING),
             Map.entry(SystemTables.SWEEPS, Reader.NOTHING),
             Map.entry(SystemTables.REQUESTS, Reader.NOTHING),
             Map.entry(SystemTables.TRANSACTIONS, Reader.NOTHING),

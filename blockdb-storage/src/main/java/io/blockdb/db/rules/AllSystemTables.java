@@ -12,6 +12,7 @@ public final class AllSystemTables {
             new KeysTable(),
             new TablesTable(),
             new StateTable(),
+            new TotalsTable(),
             new RulesTable(),
             new ErasuresTable(),
             new RetentionTable(),

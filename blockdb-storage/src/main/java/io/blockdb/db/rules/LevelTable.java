@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /** {@code _format}: one key with the level of the rules that decide proposals. The level is only raised. */
 public final class LevelTable extends SystemTable {
     /** The highest level that this version implements. */
-    public static final int LEVEL = 10;
+    public static final int LEVEL = 11;
 
     /** The level of new ledgers. It is raised when a later one is first needed, so that older releases can read more ledgers. */
     public static final int FIRST = 1;

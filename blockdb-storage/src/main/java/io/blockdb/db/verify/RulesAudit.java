@@ -40,6 +40,7 @@ final class RulesAudit {
             SystemTables.ERASURES,
             SystemTables.SWEEPS,
             SystemTables.STATE,
+            SystemTables.TOTALS,
             SystemTables.TRANSACTIONS,
             SystemTables.PARTS);
 

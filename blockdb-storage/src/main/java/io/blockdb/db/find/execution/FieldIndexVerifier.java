@@ -13,6 +13,7 @@ import io.blockdb.db.index.TableScanner;
 import io.blockdb.db.rules.IndexesTable;
 import io.blockdb.db.state.LedgerState;
 import io.blockdb.db.stateproofs.StateAudit;
+import io.blockdb.db.totals.TotalsAudit;
 import io.blockdb.db.verify.FieldIndexAudit;
 import io.blockdb.db.verify.UniqueIndexAudit;
 import io.blockdb.db.verify.Verifier;
@@ -38,7 +39,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The part of verify that concerns declared indexes: they match the ledger, and the ledger obeys the unique ones. It
- * also runs the {@link StateAudit}, which needs the same open database.
+ * also runs the {@link StateAudit} and the {@link TotalsAudit}, which need the same open database.
  *
  * <p>Threading: one thread, for one run.
  */
@@ -113,6 +114,7 @@ public final class FieldIndexVerifier {
             return report;
         }
         List<Failure> failures = new ArrayList<>(StateAudit.run(state, directory, options, scope));
+        failures.addAll(TotalsAudit.run(state));
         Set<Long> left = new TreeSet<>(indexes.current().keySet());
         for (int attempt = 0; attempt < ATTEMPTS && !left.isEmpty(); attempt++) {
             left = check(left);

@@ -1,0 +1,91 @@
+package io.blockdb.db.totals;
+
+import io.blockdb.base.EntryCursor;
+import io.blockdb.base.TableName;
+import io.blockdb.db.CheckpointPendingException;
+import io.blockdb.db.state.LedgerState;
+import io.blockdb.proof.evidence.Totals;
+import java.io.IOException;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Counts the totals of a table at one block, from those at an earlier one. It reads only the parts of the index that have
+ * newer entries. The index keeps every entry for ever, so a count can pause while the index changes.
+ *
+ * <p>Threading: one thread at a time.
+ */
+final class TotalsCounter {
+    /** Looking a key up takes about as long as passing this many entries. */
+    private static final int STEPS_PER_LOOKUP = 16;
+
+    private final LedgerState state;
+    private final TableName table;
+    private final long blocks;
+
+    /** The entries from this sequence to before {@link #end} are counted. */
+    private final long start;
+
+    private final long end;
+    private final boolean hadKeys;
+    private long entries;
+    private long keys;
+    private long passed;
+    private byte @Nullable [] countedKey;
+
+    /** Where the count continues. */
+    private byte[] nextKey = {};
+
+    private long nextSequence = Long.MAX_VALUE;
+
+    TotalsCounter(LedgerState state, TableName table, Totals earlier, long blocks) throws IOException {
+        this.state = state;
+        this.table = table;
+        this.blocks = blocks;
+        this.start = state.ledger().pointAt(earlier.blocks()).entries();
+        this.end = state.ledger().pointAt(blocks).entries();
+        this.hadKeys = earlier.keys() > 0;
+        this.entries = earlier.entries();
+        this.keys = earlier.keys();
+    }
+
+    /**
+     * Continues the count. After any other exception, this object is of no use.
+     *
+     * @param steps about how many entries of the index it may pass
+     * @throws CheckpointPendingException if another call must read the rest
+     */
+    Totals count(long steps) throws IOException {
+        if (state.scanner().next(table, start) >= end) {
+            return new Totals(blocks, entries, keys);
+        }
+        try (EntryCursor at = state.index().cursorSince(table, start)) {
+            long left = steps;
+            for (boolean there = at.seek(nextKey, nextSequence); there; there = at.next()) {
+                if (left <= 0) {
+                    nextKey = at.key();
+                    nextSequence = at.sequence();
+                    throw new CheckpointPendingException("the count of the totals of table '" + table + "' at block "
+                            + (blocks - 1) + " is pending: " + passed
+                            + " entries are read. Ask again, and it continues there");
+                }
+                passed++;
+                left -= at.sequence() >= start && at.sequence() < end ? add(at.key()) : 1;
+            }
+        }
+        return new Totals(blocks, entries, keys);
+    }
+
+    /** Counts an entry, and returns the steps that it took. */
+    private int add(byte[] key) throws IOException {
+        entries++;
+        if (Arrays.equals(key, countedKey)) {
+            return 1;
+        }
+        countedKey = key;
+        if (!hadKeys || state.index().get(table, key, start - 1) == null) {
+            keys++;
+        }
+        return hadKeys ? STEPS_PER_LOOKUP : 1;
+    }
+}

@@ -29,7 +29,7 @@ class ArchitectureTest extends ModuleRules {
             Map.entry("bucket", List.of("io", "tls")),
             Map.entry("memtable", List.of("base")),
             Map.entry("sstable", List.of("base", "io")),
-            Map.entry("segments", List.of("base", "io")),
+            Map.entry("segments", List.of("base", "io", "proof")),
             Map.entry("ledger", List.of("base", "io", "proof", "segments")),
             Map.entry("manifest", List.of("base", "io")),
             Map.entry("compaction", List.of("base", "io", "sstable", "manifest")),
@@ -68,6 +68,7 @@ class ArchitectureTest extends ModuleRules {
             "restore",
             "state",
             "erasure",
+            "packing",
             "stateproofs",
             "totals",
             "find.execution",
@@ -82,7 +83,7 @@ class ArchitectureTest extends ModuleRules {
             Map.entry("bucket", List.of("javax.net.ssl..", "javax.xml.stream..", "software.amazon.awssdk..")),
             Map.entry("signers", List.of("javax.net.ssl..", "com.fasterxml.jackson.core..")),
             Map.entry("sstable", List.of("net.jpountz..")),
-            Map.entry("ledger", List.of("net.jpountz..")),
+            Map.entry("segments", List.of("net.jpountz..")),
             Map.entry("db", List.of("com.fasterxml.jackson.core..")));
 
     ArchitectureTest() {

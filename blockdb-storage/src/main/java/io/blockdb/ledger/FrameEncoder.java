@@ -3,6 +3,7 @@ package io.blockdb.ledger;
 import io.blockdb.base.ByteWriter;
 import io.blockdb.base.Position;
 import io.blockdb.proof.BlockHeader;
+import io.blockdb.segments.Lz4;
 import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -7,6 +7,7 @@ import io.blockdb.proof.BlockHeader;
 import io.blockdb.segments.FrameIndex;
 import io.blockdb.segments.FrameIndex.Start;
 import io.blockdb.segments.FrameIndexFile;
+import io.blockdb.segments.SegmentFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Comparator;
@@ -28,7 +29,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A file only says where a search starts. The frame there must pass its checksum, and must have the segment's nonce and
  * the height and sequence that the file names. Otherwise the index is discarded, and the search starts at the first frame.
- * So a wrong file costs time, and changes no answer.
+ * So a wrong file costs time, and changes no answer. A packed segment has a table of its own, and needs no index.
  *
  * <p>Only {@link #storeSome} and {@link #storeKnown} change files. A reader never calls them.
  *
@@ -99,6 +100,11 @@ public final class FrameIndexes {
      * which that search starts is known to be right.
      */
     FrameIndex checked(SegmentReader reader, long height, long sequence) throws IOException {
+        SegmentFile file = reader.segment().file();
+        Start chunk = height == Long.MAX_VALUE ? file.chunkAtSequence(sequence) : file.chunkAtHeight(height);
+        if (chunk != null) {
+            return new FrameIndex(List.of(chunk));
+        }
         SegmentFormat.Header header = reader.segment().header();
         Cached cached = cached(header);
         Long source = cached.source;
@@ -293,7 +299,8 @@ public final class FrameIndexes {
         Cached cached = cached(header);
         while (!cached.complete) {
             try (Segment segment = pool.openUncached(header.fileNumber())) {
-                cached.complete = fillGaps(new SegmentReader(segment, SegmentReader.WINDOW), cached.index, end);
+                cached.complete = segment.file().isPacked()
+                        || fillGaps(new SegmentReader(segment, SegmentReader.WINDOW), cached.index, end);
             }
             cached = cached.complete ? cached : cached(header);
         }

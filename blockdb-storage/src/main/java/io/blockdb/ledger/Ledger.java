@@ -63,6 +63,7 @@ public final class Ledger implements AutoCloseable {
     private final ActiveSegment last;
     private final DiskSpaceGuard room;
     private final ErasedSpace erasedSpace;
+    private final PackedSegments packed;
 
     private Ledger(
             Environment environment,
@@ -87,6 +88,7 @@ public final class Ledger implements AutoCloseable {
         this.lookup = new BlockLookup(pool, damage);
         this.room = new DiskSpaceGuard(environment.fileSystem(), directory, options.diskReserve());
         this.erasedSpace = new ErasedSpace(environment.fileSystem(), directory, pool::last);
+        this.packed = new PackedSegments(environment.fileSystem(), directory, pool);
         this.encoder = new FrameEncoder(options.inlineValueLimit());
         this.head = found.end();
         this.last = new ActiveSegment(found, writer, options.readOnly());
@@ -180,15 +182,9 @@ public final class Ledger implements AutoCloseable {
             synchronized (followLock) {
                 known = tree;
                 if (known == null) {
-                    known = LedgerTree.open(
-                            environment.fileSystem(),
-                            directory,
-                            true,
-                            pool,
-                            head,
-                            Long.MAX_VALUE,
-                            clean,
-                            new ArrayList<>());
+                    FileSystem files = environment.fileSystem();
+                    List<String> notes = new ArrayList<>();
+                    known = LedgerTree.open(files, directory, true, pool, head, Long.MAX_VALUE, clean, notes);
                     tree = known;
                 }
             }
@@ -403,7 +399,7 @@ public final class Ledger implements AutoCloseable {
             LedgerPoint before = head;
             LedgerPoint end = found.end();
             if (end != null && (before == null || end.blocks() > before.blocks())) {
-                pool.setLast(found.lastSegment());
+                pool.follow(found.lastSegment());
                 last.followed(found.durableBlocks());
                 head = end;
             }
@@ -460,9 +456,9 @@ public final class Ledger implements AutoCloseable {
         return new LedgerCursor(pool, start, head, null, null);
     }
 
-    /** Like {@link #blocksFrom(LedgerPoint)}, and makes the checks that {@link #openForReplay} has skipped. */
+    /** Reads the bodies of the blocks from a point on, and makes the checks that {@link #openForReplay} has skipped. */
     public LedgerCursor replayFrom(LedgerPoint start) {
-        return blocksFrom(start).checkingValuesFrom(skippedFrom);
+        return blocksFrom(start).replayingWithChecksFrom(skippedFrom);
     }
 
     /**
@@ -503,6 +499,10 @@ public final class Ledger implements AutoCloseable {
 
     public FrameIndexes frameIndexes() {
         return pool.frames();
+    }
+
+    public PackedSegments packed() {
+        return packed;
     }
 
     /** How much space the erased values still take. */
@@ -554,7 +554,7 @@ public final class Ledger implements AutoCloseable {
      */
     public Map<Long, CorruptionException> eraseValues(SortedSet<Long> sequences) throws IOException {
         last.checkAppendable();
-        try (ValueEraser eraser = new ValueEraser(environment.fileSystem(), directory, erasedSpace)) {
+        try (ValueEraser eraser = new ValueEraser(environment.fileSystem(), directory, erasedSpace, packed.gate())) {
             return eraser.erase(sequences, head, this::bodiesFrom, last::syncErased);
         }
     }

@@ -10,6 +10,7 @@ import io.blockdb.proof.BlockHeader;
 import io.blockdb.proof.EntryLeaf;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.MerkleTree;
+import io.blockdb.segments.Lz4;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

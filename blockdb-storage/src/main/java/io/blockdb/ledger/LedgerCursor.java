@@ -28,6 +28,7 @@ public final class LedgerCursor implements Closeable {
     private LedgerPoint point;
     private final CurrentSegmentReader reader = new CurrentSegmentReader(this::open);
     private boolean fromDisk;
+    private boolean replaying;
     private long valuesCheckedFrom = Long.MAX_VALUE;
     private int window = SegmentReader.WINDOW;
 
@@ -59,8 +60,12 @@ public final class LedgerCursor implements Closeable {
         return this;
     }
 
-    /** Makes the cursor verify the checksums of all values without a salt, from a height on. */
-    LedgerCursor checkingValuesFrom(long height) {
+    /**
+     * Makes the cursor verify the checksums of all values without a salt, from a height on. Earlier blocks may lack the values that have
+     * their own frames, because the index needs only their places.
+     */
+    LedgerCursor replayingWithChecksFrom(long height) {
+        replaying = true;
         valuesCheckedFrom = height;
         return this;
     }
@@ -88,7 +93,10 @@ public final class LedgerCursor implements Closeable {
             long offset = point.place().offset();
             switch (frames.kindAt(offset)) {
                 case BLOCK -> {
-                    LedgerBlock block = frames.blockAt(offset);
+                    boolean bodyOnly = replaying
+                            && point.blocks() < valuesCheckedFrom
+                            && frames.segment().file().isPacked();
+                    LedgerBlock block = bodyOnly ? frames.bodyAt(offset) : frames.blockAt(offset);
                     block.checkLedger(frames.segment().header().ledgerId());
                     if (point.blocks() >= valuesCheckedFrom) {
                         block.checkValueFrames(false);

@@ -4,7 +4,7 @@ import io.blockdb.base.BlockPlace;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.io.FileSystem;
 import io.blockdb.segments.SegmentFile;
-import io.blockdb.segments.ThinFileWriter;
+import io.blockdb.segments.SegmentReplacement;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Objects;
@@ -65,9 +65,10 @@ public final class LedgerFileStats {
         return directory.resolve(SegmentFormat.fileName(number));
     }
 
-    /** Calls {@link ThinFileWriter#install}. Closes the segment first if an open file cannot be replaced. */
-    public void install(long number, ThinFileWriter writer, Consumer<IOException> undecided) throws IOException {
-        pool.install(number, writer, undecided);
+    /** Calls {@link SegmentReplacement#install} for a segment with erasable values, and closes its old file. */
+    public void install(long number, SegmentReplacement replacement, Consumer<IOException> undecided)
+            throws IOException {
+        pool.install(number, replacement, true, undecided);
     }
 
     /** The sequence with which a segment begins; {@link Long#MAX_VALUE} after the last one. */

@@ -172,6 +172,7 @@ public final class LedgerScanner implements Closeable {
         } else {
             frames.expectZeros(behind);
         }
+        segment.file().checkSpareParts(segment.name());
         frameIndexes.seal();
         toNextSegment();
         return step;

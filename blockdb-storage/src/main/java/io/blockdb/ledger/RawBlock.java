@@ -45,6 +45,11 @@ public final class RawBlock {
         return head.frameLength();
     }
 
+    /** The frame as the segment has it. It must not be modified. */
+    byte[] bytes() {
+        return frame;
+    }
+
     /** Whether damage is located in this frame. */
     public boolean holds(CorruptionException damage) {
         return damage.file().equals(file) && damage.offset() >= offset() && damage.offset() < offset() + frameLength();

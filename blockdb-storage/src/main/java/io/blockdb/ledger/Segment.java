@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  * <p>Blocks are read with positional reads. Single values, and the heads on the way to a block, are copied from a memory map after some reads, which
  * takes a fifth of the time of a system call. If the map does not contain the whole value or a page is missing, a
  * positional read is used. So it is in a ledger that is larger than the memory ({@link MapPolicy}), and in a
- * thin segment.
+ * thin or packed segment.
  *
  * <p>A segment is shared, and its readers are counted: call {@link #acquire} before use and {@link #close} after it.
  * The pool that opened the segment retires it.
@@ -170,32 +170,42 @@ final class Segment implements Closeable {
         return file.read(offset, target, at, length);
     }
 
-    /** Like {@link #read}, but from the map if there is one. */
-    int lookUp(long offset, byte[] target, int length) throws IOException {
-        if (readMapped(offset, target, length)) {
-            return length;
+    /** As {@link SegmentFile#readAtLeast}, for a whole array. */
+    int readAtLeast(long offset, byte[] target, int least) throws IOException {
+        return file.readAtLeast(offset, target, 0, least, target.length, () -> false);
+    }
+
+    /** Like {@link #readAtLeast}, but from the map if there is one. */
+    int lookUp(long offset, byte[] target, int least, int most) throws IOException {
+        if (readMapped(offset, target, most)) {
+            return most;
         }
         MappedFile mapped = map;
-        return file.read(offset, target, 0, length, () -> mapped != null && confirms(mapped));
+        return file.readAtLeast(offset, target, 0, least, most, () -> mapped != null && confirms(mapped));
     }
 
     /** Reads a value that has its own frame, without reading anything else. */
     StoredValue readValue(ValueLocation place) throws IOException {
         int lengthMax = ValueFrameFormat.lengthMax(place.valueLength(), place.saltLength());
         byte[] bytes = lengthMax <= BUFFER_LENGTH ? BUFFER.get() : new byte[lengthMax];
-        int length = lookUp(place.offset(), bytes, lengthMax);
+        // A packed file unpacks the whole frame for its head.
+        int length = lookUp(place.offset(), bytes, ValueFrameFormat.HEAD_LENGTH, lengthMax);
         if (length < ValueFrameFormat.HEAD_LENGTH) {
             throw new CorruptionException(name, place.offset(), lengthMax, "the segment ends before this value");
         }
-        return ValueFrameFormat.parse(
-                name, place.offset(), bytes, 0, length, place.valueLength(), place.saltLength(), false);
+        try {
+            return ValueFrameFormat.parse(
+                    name, place.offset(), bytes, 0, length, place.valueLength(), place.saltLength(), false);
+        } catch (CorruptionException e) {
+            throw file.explain(e);
+        }
     }
 
     /** A map that contains these bytes, or null. It may be used until the segment is released. Ask {@link #confirms} after a copy. */
     @Nullable
     MappedFile mapWith(long offset, int length) {
         MapPolicy deciding = policy;
-        if (deciding == null || !deciding.usesMaps() || file.isThin()) {
+        if (deciding == null || !deciding.usesMaps() || file.isRewritten()) {
             return null;
         }
         MappedFile mapped = map;
@@ -207,7 +217,7 @@ final class Segment implements Closeable {
 
     /** Starts to read a value into the system's cache. The map only names the pages for that. */
     void prefetch(ValueLocation place) {
-        if (policy == null || file.isThin()) {
+        if (policy == null || file.isRewritten()) {
             return;
         }
         MappedFile mapped = map;
@@ -220,7 +230,7 @@ final class Segment implements Closeable {
         }
     }
 
-    /** Whether bytes that were just copied from a map count. They do not once a thin file has replaced the segment. */
+    /** Whether bytes that were just copied from a map count. They do not once a thin or packed file has replaced the segment. */
     boolean confirms(MappedFile mapped) {
         return SegmentFile.isWhole(mapped, header.version());
     }

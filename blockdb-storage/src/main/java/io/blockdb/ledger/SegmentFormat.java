@@ -48,7 +48,8 @@ import java.util.zip.CRC32C;
  * ends with its seal.
  *
  * <p>History: version 1, BlockDB 0.1. Version 2 may also have short frames ({@link ShortFrameFormat}).
- * Version 3 is a thin file, which {@link io.blockdb.segments.SegmentFile} reads as the segment that it was made from.
+ * Version 3 is a thin file, and version 4 a packed one. {@link io.blockdb.segments.SegmentFile} reads both as the segment that they
+ * were made from.
  */
 final class SegmentFormat {
     /** Stored on disk, never change. */

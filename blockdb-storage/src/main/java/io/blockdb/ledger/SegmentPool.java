@@ -6,7 +6,7 @@ import io.blockdb.base.LedgerId;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.io.FileSystem;
 import io.blockdb.io.MapPolicy;
-import io.blockdb.segments.ThinFileWriter;
+import io.blockdb.segments.SegmentReplacement;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -92,6 +92,16 @@ final class SegmentPool implements AutoCloseable {
         last = number;
     }
 
+    /** Takes the last segment of another process. At each new one it closes all files, because a replaced one keeps its space till then. */
+    void follow(long number) throws IOException {
+        if (number != last) {
+            last = number;
+            for (long each : open.keySet()) {
+                retire(each);
+            }
+        }
+    }
+
     /** Adds a new last segment. */
     void begun(SegmentFormat.Header header) {
         headers.put(header.fileNumber(), header);
@@ -172,20 +182,26 @@ final class SegmentPool implements AutoCloseable {
         return taken;
     }
 
-    /** See {@link LedgerFileStats#install}. */
-    void install(long number, ThinFileWriter writer, Consumer<IOException> undecided) throws IOException {
+    /** Calls {@link SegmentReplacement#install}, and closes the old file: before that if an open file cannot be replaced. */
+    void install(long number, SegmentReplacement replacement, boolean erasable, Consumer<IOException> undecided)
+            throws IOException {
         closeUncached();
         if (!fileSystem.protectsOpenFiles()) {
-            writer.install(undecided);
+            replacement.install(erasable, undecided);
+            retire(number);
             return;
         }
         // The last running read closes the file, and the rename waits for that. New reads wait for this lock.
         synchronized (this) {
-            Segment segment = open.remove(number);
-            if (segment != null) {
-                segment.retire();
-            }
-            writer.install(undecided);
+            retire(number);
+            replacement.install(erasable, undecided);
+        }
+    }
+
+    private synchronized void retire(long number) throws IOException {
+        Segment segment = open.remove(number);
+        if (segment != null) {
+            segment.retire();
         }
     }
 

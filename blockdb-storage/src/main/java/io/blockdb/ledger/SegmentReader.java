@@ -58,11 +58,12 @@ final class SegmentReader {
             return Kind.SEAL;
         }
         if (magic != 0) {
-            throw new CorruptionException(
-                    segment.name(),
-                    offset,
-                    FrameFormat.HEAD_LENGTH,
-                    "expected a block with magic %08x, found %08x".formatted(FrameFormat.MAGIC, magic));
+            throw segment.file()
+                    .explain(new CorruptionException(
+                            segment.name(),
+                            offset,
+                            FrameFormat.HEAD_LENGTH,
+                            "expected a block with magic %08x, found %08x".formatted(FrameFormat.MAGIC, magic)));
         }
         long stray = firstNonZero(offset);
         if (stray >= 0) {
@@ -110,8 +111,12 @@ final class SegmentReader {
             return ShortFrameFormat.parseHead(segment.name(), window, indexOf(offset), segment.header(), offset);
         }
         need(offset, FrameFormat.HEAD_LENGTH, "block head");
-        return FrameFormat.parseHead(
-                segment.name(), window, indexOf(offset), segment.header().nonce(), offset);
+        try {
+            return FrameFormat.parseHead(
+                    segment.name(), window, indexOf(offset), segment.header().nonce(), offset);
+        } catch (CorruptionException e) {
+            throw segment.file().explain(e);
+        }
     }
 
     /** Reads the whole block at an offset. */
@@ -212,7 +217,7 @@ final class SegmentReader {
         int length = FrameFormat.HEAD_LENGTH + BlockHeader.LENGTH;
         if (offset < windowStart || offset + length > windowStart + windowLength) {
             windowStart = offset;
-            windowLength = segment.lookUp(offset, window, alone ? length : window.length);
+            windowLength = segment.lookUp(offset, window, length, alone ? length : window.length);
         }
         return windowLength - indexOf(offset);
     }
@@ -262,6 +267,10 @@ final class SegmentReader {
         if (end % 8 != 0) {
             return null;
         }
+        FrameIndex.Start chunk = segment.file().chunkAtOffset(end - 1);
+        if (chunk != null) {
+            return blockEndingAt(end, chunk.offset());
+        }
         long floor = Math.max(SegmentFormat.HEADER_LENGTH, end - FrameFormat.LENGTH_MAX);
         long nonce = segment.header().nonce();
         byte[] bytes = new byte[SMALL_WINDOW + FrameHeadSearch.PROBE_LENGTH];
@@ -276,6 +285,18 @@ final class SegmentReader {
                 }
             }
             high = low - 8;
+        }
+        return null;
+    }
+
+    /** Searches forwards from a frame. */
+    private @Nullable LedgerBlock blockEndingAt(long end, long from) throws IOException {
+        for (long offset = from; offset < end && kindAt(offset) == Kind.BLOCK; ) {
+            long next = offset + headAt(offset).frameLength();
+            if (next == end) {
+                return blockAt(offset);
+            }
+            offset = next;
         }
         return null;
     }
@@ -327,7 +348,7 @@ final class SegmentReader {
         long end = windowStart + windowLength;
         if (offset < windowStart || offset + length > end) {
             windowStart = offset;
-            windowLength = segment.read(offset, window, 0, window.length);
+            windowLength = segment.readAtLeast(offset, window, length);
             end = offset + windowLength;
         }
         return (int) (end - offset);

@@ -78,6 +78,7 @@ final class SegmentScanner {
             case SEAL -> {
                 LedgerCursor.checkSeal(reader.segment(), reader.sealAt(offset), offset, point);
                 LedgerCursor.checkEndsAt(reader.segment(), offset + SegmentFormat.SEAL_LENGTH);
+                reader.segment().file().checkSpareParts(reader.segment().name());
                 sealed = true;
                 return null;
             }

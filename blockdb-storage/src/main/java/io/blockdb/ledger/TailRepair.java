@@ -41,10 +41,11 @@ final class TailRepair {
             }
         }
         boolean sealed = scan.sealOffset() >= 0;
-        // A thin file was sealed and synced. It is the last one only if its empty successor was lost.
-        if (segment.file().isThin()) {
+        // A thin or packed file was sealed and synced. It is the last one only if its empty successor was lost.
+        if (segment.file().isRewritten()) {
             if (!sealed || scan.torn() != null) {
-                throw new CorruptionException(segment.name(), end, 0, "a thin segment must end with its seal");
+                throw new CorruptionException(
+                        segment.name(), end, 0, "a thin or packed segment must end with its seal");
             }
             return;
         }

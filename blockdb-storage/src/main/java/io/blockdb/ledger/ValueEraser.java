@@ -5,8 +5,9 @@ import io.blockdb.base.LedgerPoint;
 import io.blockdb.io.FileSystem;
 import io.blockdb.io.WritableFile;
 import io.blockdb.segments.ErasedSpace;
+import io.blockdb.segments.PackingGate;
 import io.blockdb.segments.SegmentFile;
-import io.blockdb.segments.ThinFileWriter;
+import io.blockdb.segments.SegmentReplacement;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -35,9 +36,11 @@ final class ValueEraser implements Closeable {
     private final FileSystem fileSystem;
     private final Path directory;
     private final ErasedSpace space;
+    private final PackingGate gate;
     private long segment;
     private @Nullable WritableFile file;
     private @Nullable SegmentFile layout;
+    private @Nullable Closeable packingKeptOut;
 
     /** As {@link Ledger#bodiesFrom}. */
     @FunctionalInterface
@@ -51,7 +54,8 @@ final class ValueEraser implements Closeable {
         void sync(WritableFile file) throws IOException;
     }
 
-    ValueEraser(FileSystem fileSystem, Path directory, ErasedSpace space) {
+    ValueEraser(FileSystem fileSystem, Path directory, ErasedSpace space, PackingGate gate) {
+        this.gate = gate;
         this.space = space;
         this.fileSystem = fileSystem;
         this.directory = directory;
@@ -108,8 +112,9 @@ final class ValueEraser implements Closeable {
         }
         finish(syncer);
         Path path = directory.resolve(SegmentFormat.fileName(number));
-        // What an interrupted thinning has left may have the value too.
-        new ThinFileWriter(fileSystem, path).removeCopies();
+        packingKeptOut = gate.keepOut(number);
+        // What an interrupted thinning or packing has left may have the value too.
+        new SegmentReplacement(fileSystem, path).removeCopies();
         layout = SegmentFile.open(fileSystem, path);
         current = fileSystem.openForWriting(path);
         file = current;
@@ -121,16 +126,19 @@ final class ValueEraser implements Closeable {
         WritableFile written = file;
         if (written != null) {
             syncer.sync(written);
-            close();
         }
+        close();
     }
 
     @Override
     public void close() throws IOException {
         WritableFile written = file;
         SegmentFile read = layout;
-        try (written;
+        Closeable keptOut = packingKeptOut;
+        try (keptOut;
+                written;
                 read) {
+            packingKeptOut = null;
             file = null;
             layout = null;
         }

@@ -1,6 +1,7 @@
 package io.blockdb.ledger;
 
 import io.blockdb.base.CorruptionException;
+import io.blockdb.segments.Lz4;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;

@@ -12,14 +12,15 @@ import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Arrays;
-import java.util.List;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bytes of a segment, whether its file is whole or thin.
+ * The bytes of a segment, whether its file is whole, thin or packed.
  *
- * <p>This or another process may replace the file by a thin one, and then overwrites the old file with zeros, the header
+ * <p>This or another process may replace the file by a shorter one, and may then overwrite the old file with zeros, the header
  * first. So a read counts only if the header is still there after it. Otherwise it is repeated in the new file.
  *
  * <p>Threading: any thread, but one at a time if reads bypass the cache.
@@ -35,7 +36,7 @@ public final class SegmentFile implements UncachedFile {
     private record Handle(
             ReadableFile cached,
             ReadableFile data,
-            @Nullable ThinFormat thin) implements Closeable {
+            @Nullable SegmentLayout layout) implements Closeable {
         boolean hasHeader() throws IOException {
             ByteBuffer version = ThinFormat.readPadded(cached, ThinFormat.VERSION_AT, Integer.BYTES);
             return version.getInt() != 0;
@@ -43,14 +44,22 @@ public final class SegmentFile implements UncachedFile {
 
         @Override
         public void close() throws IOException {
+            if (layout instanceof PackedFile packed) {
+                packed.release();
+            }
             try (cached) {
                 data.close();
             }
         }
     }
 
-    private interface Access {
-        long run(Handle handle) throws IOException;
+    private interface Access<T> {
+        T run(Handle handle) throws IOException;
+    }
+
+    private interface PackedAccess<T> {
+        @Nullable
+        T run(PackedFile file) throws IOException;
     }
 
     private SegmentFile(FileSystem fileSystem, Path path, boolean uncached) throws IOException {
@@ -77,12 +86,19 @@ public final class SegmentFile implements UncachedFile {
         }
     }
 
-    /** Whether a file is thin, and its own header, table or lists are damaged. */
+    /** Whether a file is thin or packed, and a part that says where its bytes are is damaged. */
     public static boolean hasDamagedLayout(FileSystem fileSystem, Path path) throws IOException {
         try (ReadableFile file = fileSystem.openForReading(path)) {
-            ThinFormat thin = ThinFormat.of(file);
-            return thin != null && thin.isDamaged();
+            SegmentLayout layout = layoutOf(file, true);
+            return layout != null && layout.isDamaged();
         }
+    }
+
+    private static @Nullable SegmentLayout layoutOf(ReadableFile file, boolean uncached) throws IOException {
+        PackedHeader header = PackedHeader.read(file);
+        return header == null
+                ? ThinFormat.of(file)
+                : new PackedFile(file, header, uncached ? new UnpackedChunks(0) : UnpackedChunks.SHARED);
     }
 
     /** Whether what was just copied from a map counts: its file is whole, and was not overwritten. */
@@ -100,7 +116,7 @@ public final class SegmentFile implements UncachedFile {
         ReadableFile data = cached;
         try {
             data = uncached ? fileSystem.openUncached(path) : cached;
-            return new Handle(cached, data, ThinFormat.of(data));
+            return new Handle(cached, data, layoutOf(data, uncached));
         } catch (IOException | RuntimeException e) {
             new Handle(cached, data, null).close();
             throw e;
@@ -108,7 +124,16 @@ public final class SegmentFile implements UncachedFile {
     }
 
     public boolean isThin() {
-        return current.thin != null;
+        return current.layout instanceof ThinFormat;
+    }
+
+    public boolean isPacked() {
+        return current.layout instanceof PackedFile;
+    }
+
+    /** Whether the file is thin or packed, so that its positions are not the offsets of the segment. */
+    public boolean isRewritten() {
+        return current.layout != null;
     }
 
     @Override
@@ -125,29 +150,117 @@ public final class SegmentFile implements UncachedFile {
 
     @Override
     public int read(long offset, byte[] target, int at, int length) throws IOException {
-        return read(offset, target, at, length, () -> false);
+        return readAtLeast(offset, target, at, length, length, () -> false);
     }
 
-    /** @param stillWhole asked after the read. If it has seen the header in a map, that saves a second system call */
-    public int read(long offset, byte[] target, int at, int length, BooleanSupplier stillWhole) throws IOException {
-        return (int) checked(
+    /**
+     * Reads {@code least} bytes, or fewer if the segment ends before. Goes on up to {@code most} as long as nothing more must be unpacked.
+     *
+     * @param stillWhole asked after the read. If it has seen the header in a map, that saves a second system call
+     */
+    public int readAtLeast(long offset, byte[] target, int at, int least, int most, BooleanSupplier stillWhole)
+            throws IOException {
+        return checked(
                 stillWhole,
-                file -> file.thin == null
-                        ? file.data.read(offset, target, at, length)
-                        : file.thin.read(offset, target, at, length));
+                file -> file.layout == null
+                        ? file.data.read(offset, target, at, most)
+                        : file.layout.read(offset, target, at, least, most));
     }
 
     @Override
     public long size() throws IOException {
-        return checked(() -> false, file -> file.thin == null ? file.data.size() : file.thin.size());
+        return checked(() -> false, file -> file.layout == null ? file.data.size() : file.layout.size());
     }
 
-    private long checked(BooleanSupplier stillWhole, Access access) throws IOException {
+    /**
+     * Copies the segment without the space of its erased values, and returns the length of the copy. A packed file stays packed, and any
+     * other becomes thin. Does not sync.
+     *
+     * @param out null to only measure
+     * @param size how much of the segment to copy. A packed file is copied to its end
+     * @param progress receives the numbers of bytes of the segment that were read
+     */
+    public long writeCompact(@Nullable WritableFile out, long size, LongConsumer progress) throws IOException {
+        Long length = ifPacked(file -> file.writeCompact(path.toString(), out, progress));
+        if (length == null) {
+            return ThinFileWriter.write(this, size, out, progress);
+        }
+        if (out != null && out.size() > length) {
+            out.truncate(length); // A shorter file has replaced the one with which the copy began.
+        }
+        return length;
+    }
+
+    /** The header and the authors of the block with a sequence; null unless a packed file has them apart from the entries. */
+    public @Nullable BlockOutline outline(long sequence) throws IOException {
+        return ifPacked(file -> file.outline(sequence));
+    }
+
+    /** The first frame of the chunk in which the block with a height begins; null if the file is not packed. */
+    public FrameIndex.@Nullable Start chunkAtHeight(long height) throws IOException {
+        return ifPacked(file -> file.table().start(file.table().atHeight(height)));
+    }
+
+    /** Like {@link #chunkAtHeight}, for the block with a sequence. */
+    public FrameIndex.@Nullable Start chunkAtSequence(long sequence) throws IOException {
+        return ifPacked(file -> file.table().start(file.table().atSequence(sequence)));
+    }
+
+    /** Like {@link #chunkAtHeight}, for the block that has the byte at an offset. */
+    public FrameIndex.@Nullable Start chunkAtOffset(long offset) throws IOException {
+        return ifPacked(file -> {
+            ChunkTable table = file.table();
+            int chunk = table.atOffset(offset);
+            return table.start(
+                    table.blocks(chunk) > 0
+                            ? chunk
+                            : table.atHeight(table.start(chunk).height() - 1));
+        });
+    }
+
+    /** The offset after the chunk that has a byte, or after that byte if no chunk has it. */
+    long endOfChunk(long offset) throws IOException {
+        Long end = ifPacked(file -> {
+            int chunk = file.table().atOffset(offset);
+            return chunk < file.table().count() ? file.table().offset(chunk + 1) : null;
+        });
+        return end == null ? offset + 1 : end;
+    }
+
+    /** The damage of a packed file that has caused a finding, or the finding itself. */
+    public CorruptionException explain(CorruptionException finding) throws IOException {
+        CorruptionException cause = ifPacked(file -> file.damageAt(finding.file(), finding.offset()));
+        return cause == null ? finding : cause;
+    }
+
+    /**
+     * Checks the parts of a packed file whose damage no read notices.
+     *
+     * @param name of the file in messages
+     */
+    public void checkSpareParts(String name) throws IOException {
+        ifPacked(file -> {
+            file.checkSpareParts(name);
+            return null;
+        });
+    }
+
+    private <T> @Nullable T ifPacked(PackedAccess<T> access) throws IOException {
+        if (!isPacked()) {
+            return null;
+        }
+        Optional<T> result = checked(
+                () -> false,
+                file -> Optional.ofNullable(file.layout instanceof PackedFile packed ? access.run(packed) : null));
+        return result.orElse(null);
+    }
+
+    private <T> T checked(BooleanSupplier stillWhole, Access<T> access) throws IOException {
         for (; ; ) {
             Handle used = current;
             try {
-                long result = access.run(used);
-                if ((used.thin == null && stillWhole.getAsBoolean()) || used.hasHeader() || !reopen(used)) {
+                T result = access.run(used);
+                if ((used.layout == null && stillWhole.getAsBoolean()) || used.hasHeader() || !reopen(used)) {
                     return result;
                 }
             } catch (IOException e) {
@@ -159,41 +272,36 @@ public final class SegmentFile implements UncachedFile {
         }
     }
 
-    /** Returns false if no thin file has replaced the one that was used. */
+    /** Returns false if no thin or packed file has replaced the one that was used. */
     private synchronized boolean reopen(Handle used) throws IOException {
         if (closed || !used.equals(current)) {
             return !closed;
         }
         Handle fresh = openHandle();
-        boolean replaced = fresh.thin != null && (used.thin == null || fresh.thin.fileSize() != used.thin.fileSize());
+        boolean replaced =
+                fresh.layout != null && (used.layout == null || fresh.layout.fileSize() != used.layout.fileSize());
         current = replaced ? fresh : used;
         (replaced ? used : fresh).close();
         return replaced;
     }
 
     /**
-     * Writes bytes of the segment to where the file has them. Nobody may replace the file meanwhile.
+     * Writes the frame of an erased value to where the file has that value. Nobody may replace the file meanwhile.
      *
      * @param out the same file
-     * @throws CorruptionException if damage hides where some of them belong. The others are written
+     * @throws CorruptionException if damage hides where some of its bytes belong. The others are written
      */
     public void overwrite(WritableFile out, long offset, byte[] bytes) throws IOException {
-        ThinFormat thin = current.thin;
-        if (thin == null) {
+        SegmentLayout layout = current.layout;
+        if (layout == null) {
             out.write(offset, bytes, 0, bytes.length);
             return;
         }
-        long end = offset + bytes.length;
-        for (long from = offset; from < end; from = ThinFormat.nextPage(from)) {
-            List<ThinFormat.Run> runs = thin.runs(from, Math.min(end, ThinFormat.nextPage(from)));
-            for (ThinFormat.Run run : runs == null ? List.<ThinFormat.Run>of() : runs) {
-                out.write(run.position(), bytes, (int) (run.offset() - offset), run.length());
-            }
-        }
+        layout.overwrite(out, offset, bytes);
         if (!Arrays.equals(
                 bytes, ThinFormat.readPadded(this, offset, bytes.length).array())) {
             throw new CorruptionException(
-                    path.toString(), offset, bytes.length, "the thin file has no place for these bytes");
+                    path.toString(), offset, bytes.length, "the damaged file has no place for these bytes");
         }
     }
 

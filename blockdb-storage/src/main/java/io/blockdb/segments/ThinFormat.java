@@ -1,6 +1,7 @@
 package io.blockdb.segments;
 
 import io.blockdb.io.ReadableFile;
+import io.blockdb.io.WritableFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -29,21 +30,20 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threading: as the file that it reads.
  */
-final class ThinFormat {
+final class ThinFormat implements SegmentLayout {
     static final int PAGE = 32 << 10;
     static final int HEADER_LENGTH = 96;
     static final int TABLE_AT = 2 * HEADER_LENGTH;
     static final int VERSION_AT = 12;
 
     /** Stored on disk, never change. */
-    private static final long MAGIC = 0x424c4f434b44424cL;
+    static final long MAGIC = 0x424c4f434b44424cL;
 
     private static final int THIN_MAGIC = 0x5448494e;
     private static final int VERSION = 3;
     private static final int GAP_MIN = 64;
     private static final int LIST_AT = 6;
     private static final int LIST_END_MAX = LIST_AT + 4 * (PAGE / GAP_MIN + 1);
-    private static final byte UNKNOWN = (byte) 0xff;
 
     private final ReadableFile file;
     private final long size;
@@ -127,12 +127,13 @@ final class ThinFormat {
     }
 
     /** The length of the segment. Bytes that were appended to the file count, so that they are noticed. */
-    long size() throws IOException {
+    @Override
+    public long size() throws IOException {
         return size + Math.max(0, file.size() - fileSize);
     }
 
-    /** The length that the file was written with. Each replacement is shorter than the one before. */
-    long fileSize() {
+    @Override
+    public long fileSize() {
         return fileSize;
     }
 
@@ -171,9 +172,9 @@ final class ThinFormat {
         return (offset / PAGE + 1) * PAGE;
     }
 
-    /** As {@link ReadableFile#read}, with offsets of the segment. */
-    int read(long offset, byte[] target, int at, int length) throws IOException {
-        long end = Math.max(offset, Math.min(size, offset + length));
+    @Override
+    public int read(long offset, byte[] target, int at, int least, int most) throws IOException {
+        long end = Math.max(offset, Math.min(size, offset + most));
         for (long from = offset; from < end; from = nextPage(from)) {
             int count = (int) (Math.min(end, nextPage(from)) - from);
             int into = at + (int) (from - offset);
@@ -195,7 +196,19 @@ final class ThinFormat {
         return (int) (end - offset);
     }
 
-    boolean isDamaged() throws IOException {
+    @Override
+    public void overwrite(WritableFile out, long offset, byte[] erased) throws IOException {
+        long end = offset + erased.length;
+        for (long from = offset; from < end; from = nextPage(from)) {
+            List<Run> runs = runs(from, Math.min(end, nextPage(from)));
+            for (Run run : runs == null ? List.<Run>of() : runs) {
+                out.write(run.position, erased, (int) (run.offset - offset), run.length);
+            }
+        }
+    }
+
+    @Override
+    public boolean isDamaged() throws IOException {
         for (long from = 0; from < size; from += PAGE) {
             if (runs(from, from) == null) {
                 return true;

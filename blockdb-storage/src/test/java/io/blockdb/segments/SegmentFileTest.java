@@ -42,9 +42,9 @@ class SegmentFileTest {
     }
 
     private static void thin(FileSystem files, Path file) throws IOException {
-        ThinFileWriter writer = new ThinFileWriter(files, file);
-        writer.prepare(bytes -> {});
-        writer.install(failure -> {});
+        SegmentReplacement writer = new SegmentReplacement(files, file);
+        writer.prepareCompact(bytes -> {});
+        writer.install(true, failure -> {});
         writer.removeCopies();
     }
 

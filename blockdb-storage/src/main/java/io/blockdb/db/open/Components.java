@@ -32,6 +32,7 @@ import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.index.FrameIndexWriter;
 import io.blockdb.db.index.IndexMaintenance;
 import io.blockdb.db.index.LsmIndex;
+import io.blockdb.db.packing.SegmentPacker;
 import io.blockdb.db.signing.KeyThefts;
 import io.blockdb.db.signing.SigningService;
 import io.blockdb.db.signing.SystemTableWriter;
@@ -86,6 +87,7 @@ public final class Components implements Closeable {
     private final @Nullable Replication replication;
     private final Scrubber scrubber;
     private final SpaceReclaimer reclaimer;
+    private final SegmentPacker packer;
     private final FrameIndexWriter frameIndexes;
     private final StatsReader statistics;
 
@@ -120,6 +122,7 @@ public final class Components implements Closeable {
         this.views = new ReadViewFactory(state, options.environment().clock(), blocks);
         this.breaks = new Breaks(state, views, blocks, directory.root(), options, waiting);
         this.reclaimer = new SpaceReclaimer(state, views, options);
+        this.packer = new SegmentPacker(state, options, () -> false);
         this.appender = new BlockAppender(state, new UniqueLookup(state, fieldIndexes), reclaimer.copyThinner());
         this.replication = replicating.apply(appender);
         this.writePath = new WritePath(state, fieldIndexes, breaks, options, replication);
@@ -160,6 +163,7 @@ public final class Components implements Closeable {
             parts.fieldIndexes.begin();
             parts.scrubber.start();
             parts.reclaimer.start();
+            parts.packer.start();
             parts.frameIndexes.start();
             parts.provers.begin();
             return parts;
@@ -278,6 +282,7 @@ public final class Components implements Closeable {
     public void close() throws IOException {
         // Duties may write, so they end before the writes do. Those that writers wait for end below.
         state.duties().stop();
+        packer.stop();
         reclaimer.stop();
         provers.close();
         signing.stop();

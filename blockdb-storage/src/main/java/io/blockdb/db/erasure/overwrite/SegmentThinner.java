@@ -7,7 +7,7 @@ import io.blockdb.ledger.Ledger;
 import io.blockdb.ledger.LedgerFileStats;
 import io.blockdb.segments.ErasedSpace;
 import io.blockdb.segments.SegmentFile;
-import io.blockdb.segments.ThinFileWriter;
+import io.blockdb.segments.SegmentReplacement;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -15,7 +15,8 @@ import java.util.Objects;
 import java.util.concurrent.CancellationException;
 
 /**
- * Replaces a segment by a thin file, if that frees enough. Others decide when. It drops only zeros, so it changes no
+ * Replaces a segment by a thin file, or a packed one by a shorter packed file, if that frees enough.
+ * Others decide when. It drops only zeros, so it changes no
  * block and explains no missing value.
  *
  * <p>A segment is replaced only after its successor is synced, because recovery writes the seal of the last segment again
@@ -97,16 +98,23 @@ public final class SegmentThinner {
         if (stopped) {
             throw new CancellationException("the database is closed");
         }
+        Closeable packingKeptOut = ledger.packed().gate().keepOut(number);
+        try (packingKeptOut) {
+            return measureAndRewrite(number, hasErasures);
+        }
+    }
+
+    private long measureAndRewrite(long number, boolean hasErasures) throws IOException {
         long hint = space.of(number);
         Path path = segments.path(number);
-        ThinFileWriter writer = new ThinFileWriter(fileSystem, path);
+        SegmentReplacement writer = new SegmentReplacement(fileSystem, path);
         replace(number, writer, false);
         long size = storedSize(number);
         long gain = 0;
         if (hasErasures) {
             try (SegmentFile file = SegmentFile.open(fileSystem, path)) {
-                long length = file.isThin() ? file.size() : size;
-                gain = Math.max(0, size - ThinFileWriter.write(file, length, null, bytes -> owner.progress()));
+                long length = file.isRewritten() ? file.size() : size;
+                gain = Math.max(0, size - file.writeCompact(null, length, bytes -> owner.progress()));
             }
         }
         if (!isWorthwhile(gain, size)) {
@@ -125,7 +133,7 @@ public final class SegmentThinner {
     }
 
     /** @param rewrite if not, it only removes what an interrupted rewrite has left */
-    private void replace(long number, ThinFileWriter writer, boolean rewrite) throws IOException {
+    private void replace(long number, SegmentReplacement writer, boolean rewrite) throws IOException {
         Closeable cleanUp = () -> {
             if (!owner.hasFailed()) {
                 writer.removeCopies();
@@ -135,7 +143,7 @@ public final class SegmentThinner {
         try (paused;
                 cleanUp) {
             if (rewrite) {
-                writer.prepare(bytes -> owner.progress());
+                writer.prepareCompact(bytes -> owner.progress());
                 segments.install(number, writer, owner::fail);
             }
         }

@@ -1,4 +1,4 @@
-package io.blockdb.ledger;
+package io.blockdb.segments;
 
 import io.blockdb.base.CorruptionException;
 import net.jpountz.lz4.LZ4Compressor;

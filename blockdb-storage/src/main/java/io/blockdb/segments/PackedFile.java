@@ -1,0 +1,390 @@
+package io.blockdb.segments;
+
+import io.blockdb.base.CorruptionException;
+import io.blockdb.io.ReadableFile;
+import io.blockdb.io.WritableFile;
+import java.io.IOException;
+import java.lang.ref.SoftReference;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.LongConsumer;
+import java.util.zip.Inflater;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads a packed file as the segment that it was made from, byte for byte. docs/formats.md defines the file.
+ *
+ * <p>A damaged slot makes one value unknown, a damaged column the bodies of its chunk, and a damaged head the whole chunk. Damage
+ * of one header or of the table costs nothing, and {@link #checkSpareParts} finds it.
+ *
+ * <p>Threading: as the file that it reads.
+ */
+final class PackedFile implements SegmentLayout {
+    private final ReadableFile file;
+    private final PackedHeader header;
+    private final UnpackedChunks cache;
+
+    /** Read at the first use, and again if a small heap needed the room. */
+    private volatile @Nullable SoftReference<ChunkTable> table;
+
+    private volatile ChunkHead.@Nullable Placed lastHead;
+
+    PackedFile(ReadableFile file, PackedHeader header, UnpackedChunks cache) {
+        this.file = file;
+        this.header = header;
+        this.cache = cache;
+    }
+
+    @Override
+    public long size() {
+        return header.fields().size();
+    }
+
+    @Override
+    public long fileSize() {
+        return header.fields().fileSize();
+    }
+
+    /** Frees what the cache has of this file. */
+    void release() {
+        cache.forget(this);
+    }
+
+    ChunkTable table() throws IOException {
+        SoftReference<ChunkTable> kept = table;
+        ChunkTable known = kept == null ? null : kept.get();
+        if (known == null) {
+            try {
+                known = ChunkTable.read(file, header);
+            } catch (CorruptionException foundByVerify) {
+                known = ChunkTable.rebuild(file, header);
+            }
+            table = new SoftReference<>(known);
+        }
+        return known;
+    }
+
+    private ChunkHead.Placed head(int number) throws IOException {
+        ChunkTable chunks = table();
+        ChunkHead.Placed found = lastHead;
+        if (found == null || found.offset() != chunks.offset(number)) {
+            found = ChunkHead.read(file, chunks.position(number), header.nonce(), chunks.offset(number));
+            if (!chunks.agreesWith(number, found)) {
+                throw Frames.damage("its head does not fit the table");
+            }
+            lastHead = found;
+        }
+        return found;
+    }
+
+    // ---- Reading
+
+    /** One call of {@link #read}. */
+    private final class Read {
+        private final long offset;
+        private final byte[] target;
+        private final int at;
+        private final long needed;
+        private final long limit;
+        private long next;
+        private @Nullable CorruptionException damage;
+
+        Read(long offset, byte[] target, int at, int least, int most) {
+            this.offset = offset;
+            this.target = target;
+            this.at = at;
+            this.needed = Math.min(size(), offset + least);
+            this.limit = Math.min(size(), offset + most);
+            this.next = offset;
+        }
+
+        int run() throws IOException {
+            if (next < Frames.SEGMENT_HEADER_LENGTH) {
+                take(header.preface(), 0, Frames.SEGMENT_HEADER_LENGTH);
+            }
+            while (next < needed) {
+                ChunkTable chunks = table();
+                int number = chunks.atOffset(next);
+                try {
+                    readChunk(number, head(number));
+                } catch (CorruptionException e) {
+                    unknown(number < chunks.count() ? chunks.offset(number + 1) : size(), e);
+                }
+            }
+            return (int) (next - offset);
+        }
+
+        private void readChunk(int number, ChunkHead.Placed chunk) throws IOException {
+            List<ValueSlot> slots = chunk.head().slots();
+            // The offset at which the bodies would begin if the values before the current place were not between them.
+            long origin = chunk.offset();
+            int first = 0;
+            for (; first < slots.size() && slots.get(first).end() <= next; first++) {
+                origin += slots.get(first).length();
+            }
+            int end = first;
+            while (end < slots.size() && slots.get(end).offset() < needed) {
+                end++;
+            }
+            if (first < end) {
+                origin = readThrough(slots.subList(first, end), number, chunk, origin);
+            }
+            takeBodies(
+                    number,
+                    chunk,
+                    origin,
+                    end < slots.size()
+                            ? slots.get(end).offset()
+                            : chunk.offset() + chunk.head().length());
+        }
+
+        /** Takes some slots, and the bodies before each. Returns the new origin. */
+        private long readThrough(List<ValueSlot> slots, int number, ChunkHead.Placed chunk, long firstOrigin)
+                throws IOException {
+            int from = slots.get(0).at();
+            ValueSlot last = slots.get(slots.size() - 1);
+            byte[] stored = stored(chunk.slotsAt() + from, last.at() + last.storedLength() - from);
+            long origin = firstOrigin;
+            Inflater inflater = new Inflater(true);
+            try {
+                for (ValueSlot slot : slots) {
+                    takeBodies(number, chunk, origin, slot.offset());
+                    try {
+                        take(
+                                slot.unpack(stored, slot.at() - from, inflater, header.dictionary()),
+                                slot.offset(),
+                                slot.end());
+                    } catch (CorruptionException e) {
+                        unknown(slot.end(), e);
+                    }
+                    origin += slot.length();
+                }
+            } finally {
+                inflater.end();
+            }
+            return origin;
+        }
+
+        private void takeBodies(int number, ChunkHead.Placed chunk, long origin, long end) throws IOException {
+            if (next < Math.min(needed, end)) {
+                try {
+                    take(bodies(number, chunk), origin, end);
+                } catch (CorruptionException e) {
+                    unknown(end, e);
+                }
+            }
+        }
+
+        /** @param origin the offset for which the first of the bytes stands */
+        private void take(byte[] bytes, long origin, long end) {
+            int count = (int) (Math.min(limit, end) - next);
+            System.arraycopy(bytes, (int) (next - origin), target, at + (int) (next - offset), count);
+            next += count;
+        }
+
+        private void unknown(long end, CorruptionException cause) {
+            int from = at + (int) (next - offset);
+            next = Math.min(limit, end);
+            Arrays.fill(target, from, at + (int) (next - offset), UNKNOWN);
+            damage = cause;
+        }
+    }
+
+    @Override
+    public int read(long offset, byte[] target, int at, int least, int most) throws IOException {
+        return new Read(offset, target, at, least, most).run();
+    }
+
+    private byte[] stored(long position, int length) throws IOException {
+        return ThinFormat.readPadded(file, position, length).array();
+    }
+
+    private byte[] bodies(int number, ChunkHead.Placed chunk) throws IOException {
+        byte[] bodies = cache.get(this, number);
+        if (bodies != null) {
+            return bodies;
+        }
+        ChunkHead head = chunk.head();
+        List<byte[]> columns = columns(head.columns(), stored(chunk.columnsAt(), head.columnsLength()));
+        if (columns.size() == ColumnWriter.COLUMNS) {
+            bodies = new ColumnReader(header, table().start(number), columns.get(0)).bodies(head, columns);
+        } else if (columns.size() == 1 && columns.get(0).length == head.bodiesLength()) {
+            bodies = columns.get(0);
+        } else {
+            throw Frames.damage("its columns do not fit its length");
+        }
+        Frames.checkCrc("unpacked blocks", head.bodiesCrc(), Frames.crc(bodies, 0, head.bodiesLength()));
+        cache.put(this, number, bodies);
+        return bodies;
+    }
+
+    private static List<byte[]> columns(List<ChunkHead.Column> wanted, byte[] stored) throws CorruptionException {
+        checkColumns(wanted, stored);
+        List<byte[]> columns = new ArrayList<>();
+        Inflater inflater = new Inflater(true);
+        try {
+            int at = 0;
+            for (ChunkHead.Column column : wanted) {
+                ByteBuffer stream = ByteBuffer.wrap(stored, at, column.storedLength());
+                byte[] bytes = new byte[column.length()];
+                if (column.storedLength() == bytes.length) {
+                    stream.get(bytes);
+                } else if (Deflate.expand(inflater, Deflate.NO_DICTIONARY, stream, bytes, 0) != bytes.length) {
+                    throw Frames.damage("a column does not decompress to " + bytes.length + " bytes");
+                }
+                columns.add(bytes);
+                at += column.storedLength();
+            }
+        } finally {
+            inflater.end();
+        }
+        return columns;
+    }
+
+    private static void checkColumns(List<ChunkHead.Column> columns, byte[] stored) throws CorruptionException {
+        int at = 0;
+        for (ChunkHead.Column column : columns) {
+            Frames.checkCrc("column", column.crc(), Frames.crc(stored, at, at + column.storedLength()));
+            at += column.storedLength();
+        }
+    }
+
+    /** As {@link SegmentFile#outline}. */
+    @Nullable
+    BlockOutline outline(long sequence) throws IOException {
+        ChunkTable chunks = table();
+        int number = chunks.atSequence(sequence);
+        if (chunks.blocks(number) != 1) {
+            return null;
+        }
+        try {
+            ChunkHead.Placed chunk = head(number);
+            List<ChunkHead.Column> all = chunk.head().columns();
+            if (all.size() != ColumnWriter.COLUMNS) {
+                return null;
+            }
+            byte[] first = columns(
+                            all.subList(0, 1),
+                            stored(chunk.columnsAt(), all.get(0).storedLength()))
+                    .get(0);
+            BlockOutline outline = new ColumnReader(header, chunks.start(number), first).outline();
+            return outline != null
+                            && outline.header().entryCount() == chunk.head().entries()
+                    ? outline
+                    : null;
+        } catch (CorruptionException reportedWhenTheBlockIsRead) {
+            return null;
+        }
+    }
+
+    // ---- Damage
+
+    /** Why the byte at an offset is unknown, or null if it is not. */
+    @Nullable
+    CorruptionException damageAt(String name, long offset) throws IOException {
+        Read read = new Read(offset, new byte[1], 0, 1, 1);
+        read.run();
+        return read.damage == null ? null : located(name, offset, read.damage);
+    }
+
+    private CorruptionException located(String name, long offset, CorruptionException damage) throws IOException {
+        ChunkTable chunks = table();
+        int number = chunks.atOffset(offset);
+        long end = number < chunks.count() ? chunks.offset(number + 1) : size();
+        return new CorruptionException(
+                name,
+                offset,
+                end - offset,
+                "the chunk at byte " + chunks.position(number) + " of the packed file is damaged: " + damage.reason());
+    }
+
+    /** Checks what reads can do without: the length, both headers, and the table. */
+    void checkSpareParts(String name) throws IOException {
+        try {
+            if (file.size() != fileSize()) {
+                throw Frames.damage("expected " + fileSize() + " bytes, found " + file.size());
+            }
+            checkCopy(0, header.front());
+            ChunkTable.read(file, header);
+            checkCopy(header.fields().copyAt(), header.back());
+        } catch (CorruptionException e) {
+            throw new CorruptionException(name, 0, 0, "the packed file is damaged outside its blocks: " + e.reason());
+        }
+    }
+
+    private void checkCopy(long position, byte[] expected) throws IOException {
+        int wrong = Arrays.mismatch(expected, stored(position, expected.length));
+        if (wrong >= 0) {
+            throw Frames.damage("byte " + (position + wrong) + " differs from the other copy of the header");
+        }
+    }
+
+    @Override
+    public boolean isDamaged() throws IOException {
+        try {
+            checkSpareParts("");
+            for (int number = 0; number < table().count(); number++) {
+                head(number);
+            }
+            return false;
+        } catch (CorruptionException e) {
+            return true;
+        }
+    }
+
+    // ---- Erasing
+
+    @Override
+    public void overwrite(WritableFile out, long offset, byte[] erased) throws IOException {
+        ChunkHead.Placed chunk;
+        try {
+            chunk = head(table().atOffset(offset));
+        } catch (CorruptionException noPlace) {
+            return;
+        }
+        for (ValueSlot slot : chunk.head().slots()) {
+            if (slot.offset() == offset && slot.salted() && slot.storedLength() > 0) {
+                out.write(chunk.slotsAt() + slot.at(), slot.erased(), 0, slot.storedLength());
+            }
+        }
+    }
+
+    /**
+     * Copies the file without the slots that are erased, and returns the new length. It compresses nothing again. A damaged or half
+     * erased slot stays as it is, with its wrong checksum.
+     */
+    long writeCompact(String name, @Nullable WritableFile out, LongConsumer progress) throws IOException {
+        checkSpareParts(name);
+        ChunkWriter copy = new ChunkWriter(out, header.preface());
+        progress.accept(Frames.SEGMENT_HEADER_LENGTH);
+        ChunkTable chunks = table();
+        for (int number = 0; number < chunks.count(); number++) {
+            try {
+                ChunkHead.Placed chunk = head(number);
+                copyChunk(chunk, copy);
+                progress.accept(chunk.head().length());
+            } catch (CorruptionException e) {
+                throw located(name, chunks.offset(number), e);
+            }
+        }
+        return copy.finish();
+    }
+
+    private void copyChunk(ChunkHead.Placed chunk, ChunkWriter copy) throws IOException {
+        ChunkHead head = chunk.head();
+        byte[] columns = stored(chunk.columnsAt(), head.columnsLength());
+        checkColumns(head.columns(), columns);
+        byte[] stored = stored(chunk.slotsAt(), head.slotsLength());
+        List<ValueSlot> slots = new ArrayList<>();
+        int kept = 0;
+        for (ValueSlot slot : head.slots()) {
+            int length = slot.isErased(stored, slot.at()) ? 0 : slot.storedLength();
+            System.arraycopy(stored, slot.at(), stored, kept, length);
+            slots.add(slot.movedTo(kept, length));
+            kept += length;
+        }
+        copy.add(head.withSlots(slots), columns, stored);
+    }
+}

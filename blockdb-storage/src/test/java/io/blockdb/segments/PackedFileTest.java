@@ -1,0 +1,213 @@
+package io.blockdb.segments;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.sun.management.ThreadMXBean;
+import io.blockdb.base.ByteWriter;
+import io.blockdb.base.CorruptionException;
+import io.blockdb.io.MemoryFileSystem;
+import io.blockdb.io.ReadableFile;
+import io.blockdb.io.WritableFile;
+import io.blockdb.testing.Sample;
+import io.blockdb.testing.Seed;
+import java.io.IOException;
+import java.io.InputStream;
+import java.lang.management.ManagementFactory;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.zip.Inflater;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Every release must read the golden file, which never changes. It has full and short frames, consensus positions, a large block, values
+ * with and without a salt, and erased slots. Hostile files are made from it.
+ */
+class PackedFileTest {
+    private static final Path FILE = Path.of("/0000000001.seg");
+
+    /** All that one read of a hostile file may allocate. */
+    private static final long MEMORY_MAX = 32 << 20;
+
+    private final Random random = Seed.random();
+    private final MemoryFileSystem files = new MemoryFileSystem();
+
+    private record Chunk(ChunkHead head, byte[] columns, byte[] slots) {}
+
+    private static byte[] golden(String name) throws IOException {
+        try (InputStream in = PackedFileTest.class.getResourceAsStream("/golden/packed-v4/" + name)) {
+            return Objects.requireNonNull(in, name).readAllBytes();
+        }
+    }
+
+    @Test
+    void theGoldenFileReadsAsItsSegment() throws IOException {
+        files.setContent(FILE, golden("packed.seg"));
+        byte[] whole = golden("whole.seg");
+        try (SegmentFile file = SegmentFile.open(files, FILE)) {
+            assertTrue(file.isPacked());
+            assertArrayEquals(
+                    whole, ThinFormat.readPadded(file, 0, (int) file.size()).array());
+        }
+        assertFalse(SegmentFile.hasDamagedLayout(files, FILE));
+    }
+
+    @Test
+    @Tag("gate")
+    void hostileFilesWithRightChecksumsEndInBoundedMemory() throws IOException {
+        byte[] good = golden("packed.seg");
+        files.setContent(FILE, good);
+        PackedHeader header;
+        List<ChunkHead.Placed> places = new ArrayList<>();
+        List<Chunk> chunks = new ArrayList<>();
+        try (ReadableFile file = files.openForReading(FILE)) {
+            header = Objects.requireNonNull(PackedHeader.read(file));
+            ChunkTable table = ChunkTable.read(file, header);
+            for (int i = 0; i < table.count(); i++) {
+                ChunkHead.Placed at = ChunkHead.read(file, table.position(i), header.nonce(), table.offset(i));
+                places.add(at);
+                chunks.add(new Chunk(
+                        at.head(), range(good, at.columnsAt(), at.slotsAt()), range(good, at.slotsAt(), at.endsAt())));
+            }
+        }
+        ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+        Set<String> reasons = new TreeSet<>();
+        for (int round = 0; round < Sample.size("blockdb.rounds", 2_000, 50_000); round++) {
+            int victim = random.nextInt(chunks.size());
+            switch (round % 5) {
+                case 0 -> files.setContent(FILE, withHostileHeaderOrTable(good, header.fields()));
+                case 1 -> files.setContent(FILE, withHostileHead(good, header, places.get(victim)));
+                case 2 -> write(header, chunks, victim, withHostileSlots(chunks.get(victim)));
+                default -> write(header, chunks, victim, withHostileColumn(chunks.get(victim)));
+            }
+            long before = threads.getCurrentThreadAllocatedBytes();
+            reasons.add(readInEveryWay(places.get(victim)).replaceAll("\\b[0-9a-f]+\\b", ""));
+            long used = threads.getCurrentThreadAllocatedBytes() - before;
+            assertTrue(used < MEMORY_MAX, used + " bytes in round " + round);
+        }
+        assertTrue(
+                reasons.size() > 12, "the changes must get past the checksums, but were refused only with " + reasons);
+    }
+
+    /** Returns what is wrong with a chunk. */
+    private String readInEveryWay(ChunkHead.Placed chunk) throws IOException {
+        try (SegmentFile file = SegmentFile.open(files, FILE)) {
+            ThinFormat.readPadded(file, chunk.offset(), chunk.head().length());
+            FrameIndex.Start start = file.chunkAtOffset(chunk.offset());
+            if (start != null) {
+                file.outline(start.sequence());
+                try {
+                    file.writeCompact(null, file.size(), bytes -> {});
+                } catch (CorruptionException refused) {
+                    assertEquals(FILE.toString(), refused.file());
+                }
+            }
+            return file.explain(new CorruptionException("", chunk.offset(), 0, "nothing"))
+                    .reason();
+        }
+    }
+
+    private static byte[] range(byte[] bytes, long from, long to) {
+        return Arrays.copyOfRange(bytes, (int) from, (int) to);
+    }
+
+    /** Writes a random byte, zeros, or a large number. */
+    private void mutate(byte[] bytes, int from, int to) {
+        if (from < to) {
+            int at = from + random.nextInt(random.nextBoolean() ? to - from : Math.min(64, to - from));
+            int kind = random.nextInt(3);
+            int end = Math.min(to, at + 1 + (kind == 0 ? 0 : random.nextInt(9)));
+            Arrays.fill(bytes, at, end, (byte) (kind == 0 ? random.nextInt() : kind == 1 ? 0 : 0xff));
+        }
+    }
+
+    private byte[] withHostileHeaderOrTable(byte[] good, PackedHeader.Fields fields) {
+        ByteBuffer file = ByteBuffer.wrap(good.clone());
+        switch (random.nextInt(3)) {
+            case 0 -> mutate(file.array(), 20, 48);
+            case 1 -> mutate(file.array(), PackedHeader.LENGTH, (int) fields.chunksAt());
+            default -> mutate(file.array(), (int) fields.tableAt(), (int) fields.copyAt());
+        }
+        file.putInt(40, ThinFormat.crc(file, (int) fields.tableAt(), (int) fields.copyAt()));
+        file.putInt(48, ThinFormat.crc(file, PackedHeader.LENGTH, (int) fields.chunksAt()));
+        return file.putInt(8, ThinFormat.crc(file, 12, PackedHeader.LENGTH)).array();
+    }
+
+    /** Half of the files also lose their table, which would contradict the head. */
+    private byte[] withHostileHead(byte[] good, PackedHeader header, ChunkHead.Placed chunk) {
+        ByteBuffer file = ByteBuffer.wrap(range(
+                good, 0, random.nextBoolean() ? good.length : header.fields().tableAt()));
+        int end = (int) chunk.columnsAt();
+        int start = end - chunk.head().encode(0, chunk.offset()).length;
+        mutate(file.array(), start + 6, end);
+        return file.putInt(start, ThinFormat.crc(file, start + 4, end) ^ (int) (header.nonce() + chunk.offset()))
+                .array();
+    }
+
+    private Chunk withHostileSlots(Chunk chunk) {
+        ByteBuffer slots = ByteBuffer.wrap(chunk.slots.clone());
+        for (ValueSlot slot : chunk.head.slots()) {
+            int end = slot.at() + slot.storedLength();
+            if (slot.storedLength() > 0) {
+                mutate(slots.array(), slot.at() + 4, end);
+                slots.putInt(slot.at(), ThinFormat.crc(slots, slot.at() + 4, end) ^ (int) slot.offset());
+            }
+        }
+        return new Chunk(chunk.head, chunk.columns, slots.array());
+    }
+
+    /** Changes a Deflate stream, or more often what it holds. */
+    private Chunk withHostileColumn(Chunk chunk) {
+        ChunkHead head = chunk.head;
+        List<ChunkHead.Column> columns = new ArrayList<>();
+        ByteWriter stored = new ByteWriter(1 << 10);
+        int victim = random.nextInt(random.nextBoolean() ? 2 : ColumnWriter.COLUMNS);
+        int at = 0;
+        for (ChunkHead.Column column : head.columns()) {
+            byte[] bytes = Arrays.copyOfRange(chunk.columns, at, at + column.storedLength());
+            at += bytes.length;
+            if (columns.size() == victim) {
+                bytes = bytes.length < column.length() && random.nextInt(4) > 0
+                        ? expanded(bytes, column.length())
+                        : bytes;
+                mutate(bytes, 0, bytes.length);
+            }
+            columns.add(new ChunkHead.Column(column.length(), bytes.length, Frames.crc(bytes, 0, bytes.length)));
+            stored.bytes(bytes);
+        }
+        return new Chunk(
+                new ChunkHead(head.length(), head.blocks(), head.entries(), head.bodiesCrc(), columns, head.slots()),
+                stored.toBytes(),
+                chunk.slots);
+    }
+
+    private static byte[] expanded(byte[] stream, int length) {
+        byte[] bytes = new byte[length];
+        Inflater inflater = new Inflater(true);
+        assertEquals(length, Deflate.expand(inflater, Deflate.NO_DICTIONARY, ByteBuffer.wrap(stream), bytes, 0));
+        inflater.end();
+        return bytes;
+    }
+
+    private void write(PackedHeader header, List<Chunk> chunks, int victim, Chunk hostile) throws IOException {
+        files.setContent(FILE, new byte[0]);
+        try (WritableFile out = files.openForWriting(FILE)) {
+            ChunkWriter writer = new ChunkWriter(out, header.preface());
+            for (int i = 0; i < chunks.size(); i++) {
+                Chunk chunk = i == victim ? hostile : chunks.get(i);
+                writer.add(chunk.head, chunk.columns, chunk.slots);
+            }
+            writer.finish();
+        }
+    }
+}

@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockdb.db.BlockInfo;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.proof.BlockHeader;
+import io.blockdb.segments.BlockOutline;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Map;
@@ -15,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Finds the header data of blocks by height or by sequence, and caches it. Parsing a block of a thousand entries takes
  * about ten times as long as finding the entry. A block with one author is one item of the cache, however large it is. Any other
- * block has an item for each run of 32 sequences. The oldest item goes first.
+ * block has an item for each run of 32 sequences, or of one author if it is packed. The oldest item goes first.
  *
  * <p>Threading: any thread. A published block never changes.
  */
@@ -31,7 +32,7 @@ public final class BlockInfoCache {
 
     private final AtomicReferenceArray<BlockInfo> keptByHeight = new AtomicReferenceArray<>(SLOTS);
 
-    /** By first sequence. Runs do not overlap. */
+    /** By first sequence. Runs overlap only if their segment was packed in between, and then both are right. */
     private final ConcurrentSkipListMap<Long, Run> kept = new ConcurrentSkipListMap<>();
 
     @GuardedBy("this")
@@ -96,7 +97,8 @@ public final class BlockInfoCache {
         if (before != null && sequence < before.getValue().end) {
             return before.getValue();
         }
-        Run run = read(state.ledger().bodyOfSequence(sequence), sequence);
+        BlockOutline outline = state.ledger().packed().outline(sequence);
+        Run run = outline == null ? read(state.ledger().bodyOfSequence(sequence), sequence) : read(outline, sequence);
         keep(run);
         return run;
     }
@@ -108,6 +110,11 @@ public final class BlockInfoCache {
                 kept.remove(oldestFirst.remove().first);
             }
         }
+    }
+
+    private static Run read(BlockOutline outline, long sequence) {
+        BlockOutline.Run run = outline.runOf(sequence);
+        return new Run(info(outline.header()), run.first(), run.end(), run.author());
     }
 
     private static Run read(LedgerBlock body, long sequence) throws IOException {

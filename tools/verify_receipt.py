@@ -1496,7 +1496,7 @@ def show_entry(entry: Entry) -> str:
 
 def print_verdict(valid: str, claim: str, unproved: list[str]) -> None:
     """The first lines for a file that has passed its checks."""
-    print(("proved only in part. A retired key says: " if unproved else valid) + claim)
+    print(("open. A retired key says: " if unproved else valid) + claim)
     for reason in unproved:
         print(f"  not proved: that it was signed before the key ended. The {reason}")
 

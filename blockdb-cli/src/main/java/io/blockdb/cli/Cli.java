@@ -62,6 +62,7 @@ public final class Cli {
         } finally {
             session.cancellation().end();
             session.out().unproved(List.of());
+            session.out().claims(null);
         }
         err.flush();
         return finish(code, help.toString(), debug(line));

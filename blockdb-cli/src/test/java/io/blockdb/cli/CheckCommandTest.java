@@ -119,7 +119,7 @@ final class CheckCommandTest {
         succeed("-d @true evidence -t default --output @later.html");
         save("later.json", "-d @true receipt c");
 
-        assertTrue(succeed("check @later.html --key @owner").contains("Not proved: that the past was not rewritten"));
+        assertTrue(succeed("check @later.html --key @owner").contains("Not rewritten  open"));
         for (String type : List.of("html", "json")) {
             String same = "check @same." + type + " --key @owner --checkpoint ";
             String later = "check @later." + type + " --key @owner --checkpoint ";
@@ -149,7 +149,7 @@ final class CheckCommandTest {
                 "older,, The checkpoint is valid, --checkpoint @older",
                 "growth, --checkpoint @older, grew out of, --witnesses @key",
                 "export,, The export is valid, --stamp-ca @key",
-                "evidence,, The evidence is valid, --prefix m/",
+                "evidence,, ✓ bills, --prefix m/",
                 "get,, Question: --table 'bills' --get 'm/1', --value @key",
                 "history,, Question: --table 'bills' --history 'm/1', --witnesses @key",
                 "list,, These are all 2 keys that begin with m, --checkpoint @older",

@@ -164,7 +164,8 @@ class DiffCommandTest {
                             mode.isEmpty() ? "'Root' (no principal has this name)" : "'Root' (not by a principal"),
                     said);
         }
-        assertTrue(run("diff -t books --proved --author eve").err().contains("end user 'eve' (not by a principal"));
+        assertTrue(run("diff -t books --verified --author eve").err().contains("end user 'eve' (not by a principal"));
+        assertTrue(run("diff -t books --proved --author eve").err().contains("or '/eve' for an end user"));
         for (String mode : List.of("", " --count", " --verified", " --proved")) {
             CliHarness.Result misspelt = run(3, "diff -t boks" + mode);
             assertEquals("", misspelt.out());

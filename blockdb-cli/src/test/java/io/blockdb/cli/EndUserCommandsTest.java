@@ -137,9 +137,11 @@ class EndUserCommandsTest {
         }
         assertTrue(done("check " + temp.resolve("receipt") + vkey).contains("ann, through " + unnamed));
         for (String mode : List.of("", " --verified", " --proved")) {
-            String bobs = done("diff -t t --author bob" + mode);
+            String bobs = done("diff -t t --author " + (mode.contains("proved") ? "/bob" : "bob") + mode);
             assertTrue(bobs.contains("by bob, through"), bobs);
-            assertEquals("1 erased\n", done("diff -t t --count --author bob" + mode));
+            assertEquals(
+                    "1 erased\n",
+                    done("diff -t t --count --author " + (mode.contains("proved") ? "/bob" : "bob") + mode));
         }
     }
 }

@@ -46,17 +46,17 @@ class EvidenceCommandsTest {
         says(ExitCode.DONE, "2 entries of key '03/1'", "evidence 03/1 -t pay --output FILE");
         says(ExitCode.DONE, "4 entries of 3 records in table pay", "evidence -t pay --output FILE");
         says(ExitCode.DONE, "0 entries", "evidence ff --key-encoding hex -t pay --output FILE");
-        says(ExitCode.DONE, "Complete:  NOT proved", "evidence plain --output FILE");
+        says(ExitCode.DONE, "Complete       signed", "evidence plain --output FILE");
         says(ExitCode.COULD_NOT, "there is no table 'nowhere'", "evidence -t nowhere --output FILE");
         says(ExitCode.DONE, "in part:\n               03/2…\n", "evidence 04/1 -t pay --output FILE");
         String without = "evidence 04/1 -t pay --output FILE --without-completeness";
         says(ExitCode.DONE, "Reveals:   no key of another record", without);
-        says(ExitCode.DONE, "Complete:  NOT proved", CHECK);
-        says(ExitCode.DONE, "is valid, but may lack entries", CHECK);
+        says(ExitCode.DONE, "Complete       signed", CHECK);
+        says(ExitCode.DONE, "Signed: pay, until", CHECK);
         says(ExitCode.DONE, "\"unproved\":[\"complete\"]", CHECK + " -o json");
-        says(ExitCode.DONE, "Complete:  proved", "evidence --prefix 03/ -t pay --output FILE");
-        says(ExitCode.DONE, "Page:      the one that this release writes", CHECK);
-        return says(ExitCode.DONE, "The evidence is valid", CHECK + " -o jsonl").out();
+        says(ExitCode.DONE, "Complete       proved", "evidence --prefix 03/ -t pay --output FILE");
+        says(ExitCode.DONE, "Page:      that of a release", CHECK);
+        return says(ExitCode.DONE, "✓ pay, until", CHECK + " -o jsonl").out();
     }
 
     @Test

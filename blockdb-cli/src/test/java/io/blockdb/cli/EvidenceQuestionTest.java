@@ -137,24 +137,19 @@ final class EvidenceQuestionTest {
         assertSays("add --allow-empty", evidence(1, from));
         assertFalse(Files.exists(temp.resolve("e.html")));
         evidence(0, from + " --allow-empty");
-        assertSays("may lack entries.*no change.*No write, as counted by", check(0, asked + from));
+        assertSays("✓ pay, from .*: no change", check(0, asked + from));
         assertSays("count in .* is true", run(0, "verify --evidence ./e.html"));
 
         run(0, "put in another-table");
         String idle = from + " --to "
                 + assertSays("ends with block ([0-9.]+)", run(0, "checkpoint --roots --ledger " + ledger));
-        run(0, "table alter pay --proved off");
-        run(0, "table alter pay --proved");
-        run(0, "checkpoint --roots --ledger " + ledger);
         evidence(0, idle + " --allow-empty");
-        assertSays("✓.*No write: proved up to block [0-9.]+\n", check(0, asked + idle));
+        assertSays("✓.*: no change\n", check(0, asked + idle));
 
         run(0, "put -t pay k2 {'total':950} --on-behalf-of ann --reference T-1");
         run(0, "delete -t pay k5");
         assertSays("Reveals: ", evidence(0, from + " --sum total"));
-        assertSays(
-                "✓.*1 changed, 1 deleted.*200 before, 950 after, difference 750.*All 2 writes: proved",
-                check(0, asked + from));
+        assertSays("✓.*1 changed, 1 deleted.*200 before, 950 after, difference 750", check(0, asked + from));
         assertTrue(decoded().contains("shown") && decoded().contains("\"root\":"), "the search finds text and base64");
         assertFalse(decoded().contains("secret"));
         assertFalse(decoded().lines().findFirst().orElseThrow().contains("{}"), "JavaScript of 0.3.0 cannot parse it");
@@ -163,25 +158,59 @@ final class EvidenceQuestionTest {
 
         for (String filter : List.of(" --author ann", " --reference T-1", " --where total>900", " --prefix k2")) {
             evidence(0, from + filter);
-            assertSays("may lack entries.*1 changed after.*1 of 2 writes", check(0, asked + from + filter));
+            assertSays("Signed: .*1 changed \\(filtered.*1 of 2 writes", check(0, asked + from + filter));
+            assertSays("Complete must be proved, but is signed", check(1, "--require genuine,complete"));
             assertFalse(decoded().contains("secret"));
         }
+        evidence(0, from + " --author ann");
+        check(0, "--author ann");
+        assertSays("answers another question", check(1, "--author bob"));
+        allFourClaims(from);
         misspeltFiltersClearNobody(from);
         evidence(0, "--where total>900 --sum total");
-        assertSays(
-                "1 record after.*total: 950\n.*choice of records is not proved", check(0, asked + "--where total>900"));
+        assertSays("Signed: .*1 record .*total: 950\n", check(0, asked + "--where total>900"));
         assertFalse(decoded().contains("note"));
 
-        assertSays("not proved.*no key of another record", evidence(0, from + " --without-completeness"));
-        assertFalse(
-                Pattern.compile("\\{\"(count|roots|state)\"").matcher(decoded()).find());
+        assertSays("the server has chosen.*no key of another record", evidence(0, from + " --without-completeness"));
+        assertFalse(Pattern.compile("\\{\"(count|roots|totals|state)\"")
+                .matcher(decoded())
+                .find());
         assertSays("has no count", run(2, "verify --evidence ./e.html"));
         assertSays("--from or --to", evidence(2, "--to 2200-01-01"));
     }
 
+    private void allFourClaims(String from) throws IOException {
+        evidence(0, from + " --format 3");
+        assertSays("Recorded must be signed, but is open", check(1, "--require recorded"));
+        evidence(0, from + " --kind changed");
+        assertSays("--require takes", check(2, "--require all"));
+        StringBuilder options = new StringBuilder("-o json --require genuine,complete,recorded,not-rewritten");
+        List<String> ledgers = Pattern.compile("/([0-9a-f]{32})\\+")
+                .matcher(run(0, "key").out())
+                .results()
+                .map(found -> found.group(1))
+                .distinct()
+                .toList();
+        for (String ledger : ledgers) {
+            assertSays("Not rewritten must be proved", check(1, options.toString()));
+            Files.write(
+                    temp.resolve(ledger),
+                    run(0, "checkpoint --ledger " + ledger).outBytes());
+            Files.write(
+                    temp.resolve(ledger + ".json"),
+                    run(0, "prove-consistency --from ./e.html --to ./" + ledger).outBytes());
+            options.append(" --checkpoint ./" + ledger + " --consistency ./" + ledger + ".json");
+        }
+        assertEquals(
+                "proved",
+                JSON.readTree(check(0, options.toString()).out())
+                        .at("/0/claims/not_rewritten/word")
+                        .asText());
+    }
+
     private void misspeltFiltersClearNobody(String from) throws IOException {
         assertSays("totl: unknown", evidence(0, from + " --sum totl"));
-        assertSays("no matching change", evidence(0, from + " --allow-empty --author /nobody"));
+        assertSays("no change \\(filtered by author", evidence(0, from + " --allow-empty --author /nobody"));
         assertSays("give the day before", evidence(2, "--allow-empty --from 2025-03-31 --to 2025-03-31"));
         assertSays("begins in the future", run(1, "log --from 2200-01-01"));
         String hint = "has the field totl \\(did you mean total";
@@ -195,7 +224,7 @@ final class EvidenceQuestionTest {
             assertSays(hint, evidence(2, options + "totl>900"));
             assertSays("total has another type", evidence(2, options + "total='950'"));
             evidence(0, options + "total>9000");
-            assertSays("Not proved: that the condition could read every value", check(0, ""));
+            assertSays("Condition: it skips erased values", check(0, ""));
         }
     }
 
@@ -272,18 +301,14 @@ final class EvidenceQuestionTest {
     }
 
     @Test
-    void theSuggestedPeriodIsProved() {
+    void aTableCanBeProvedAfterThePeriod() {
         run(0, "table create pay --policy versioned");
         run(0, "put -t pay a 1");
-        assertSays(
-                "The only write, as counted by 1 signer, but not proved.*needs a proved table",
-                evidence(0, "--from 0"));
+        assertSays("1 of 1 write, as counted by 1 signer; for a proof.*a proved table", evidence(0, "--from 0"));
         assertSays("no table .* is proved", run(2, "checkpoint --roots"));
         run(0, "table alter pay --proved");
-        String closed = assertSays("\"height\": ?(\\d+)", run(0, "put -t pay b 1 -o json"));
-        run(0, "put -t pay c 1");
-        String period = assertSays("but not proved.*(--from \\d+ --to \\d+)", evidence(0, "--from " + closed));
-        assertSays("All 2 writes: proved up to block \\d+\\.", evidence(0, period));
+        run(0, "put -t pay b 1");
+        assertSays("✓.*: 1 added", evidence(0, "--from 0 --to 2"));
     }
 
     @Test
@@ -297,7 +322,7 @@ final class EvidenceQuestionTest {
             }
         }
         String from = assertSays("16 MiB.*part from (\\S+) on should fit", evidence(2, "--from 0"));
-        assertSays("All 7 writes", evidence(0, "--from " + from));
+        assertSays("7 of 7 writes", evidence(0, "--from " + from));
     }
 
     @Test
@@ -322,7 +347,7 @@ final class EvidenceQuestionTest {
         assertSays("--from or --to", evidence(2, "--from 99"));
         assertSays("leave out --format", evidence(2, "--from 0 --author ann --format 2"));
         assertFalse(Files.exists(temp.resolve("e.html")));
-        assertSays("choice of records is not proved", evidence(0, "--from 0 --format 2"));
+        assertSays("says nothing about changes of other records", evidence(0, "--from 0 --format 2"));
         assertSays("--table does not apply", check(2, "-t pay --from 0"));
     }
 }

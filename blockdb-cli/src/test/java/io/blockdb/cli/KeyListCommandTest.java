@@ -69,8 +69,8 @@ final class KeyListCommandTest {
         assertEquals(exit, result.exit(), printed);
     }
 
-    private static void assertInPart(CliHarness.Result result) {
-        assertSays(ExitCode.DONE, "Proved only in part", result);
+    private static void assertOpen(CliHarness.Result result) {
+        assertSays(ExitCode.DONE, "Open: ", result);
         assertFalse(result.out().contains("✓"), result.out());
     }
 
@@ -96,22 +96,22 @@ final class KeyListCommandTest {
         List<String> whole = List.of(
                 file("receipt", cli.run("receipt", "k", "--table", "t").done()),
                 file("note", cli.run("checkpoint").done()),
+                path("evidence"),
                 path("export"));
         assertEquals(0, cli.run("export", "--proofs", path("export")).exit());
         String list = rotateAndList();
         Files.writeString(Path.of(list), Files.readString(Path.of(list)).replace("\n", "\r\n"), UTF_16);
         for (String proof : whole) {
-            assertInPart(cli.run("check", proof, "--key", list));
-            assertSays(0, "\"unproved\":[\"retired-key\"]", cli.run("check", proof, "--key", list, "--output", "json"));
+            assertOpen(cli.run("check", proof, "--key", list));
+            assertSays(0, "\"unproved\":[\"retired-key\"", cli.run("check", proof, "--key", list, "--output", "json"));
             assertSays(0, "✓", cli.run("check", proof, "--key", list, "--consistency", proofFor(proof, list)));
         }
-        for (String proof : List.of(path("state"), path("evidence"))) {
-            assertSays(0, "Only a new file proves all", cli.run("check", proof, "--key", list));
-            CliHarness.Result checked = cli.run("check", proof, "--key", list, "--consistency", proofFor(proof, list));
-            assertInPart(checked);
-            assertTrue(checked.out().contains("a seal or a confirmation")
-                    && !checked.out().contains("no consistency"));
-        }
+        String state = path("state");
+        assertSays(0, "Only a new file proves all", cli.run("check", state, "--key", list));
+        CliHarness.Result checked = cli.run("check", state, "--key", list, "--consistency", proofFor(state, list));
+        assertOpen(checked);
+        assertTrue(checked.out().contains("a seal or a confirmation")
+                && !checked.out().contains("no consistency"));
         String growth = file(
                 "growth", cli.run("prove-consistency", "--from", path("note")).done());
         assertSays(0, "✓", cli.run("check", growth, "--key", list, "--checkpoint", path("note")));
@@ -124,7 +124,7 @@ final class KeyListCommandTest {
     void theAuditorsScriptTakesTheListAndTheProof() throws Exception {
         String receipt = file("receipt", cli.run("receipt", "k", "--table", "t").done());
         String list = rotateAndList();
-        assertTrue(script(receipt, "--key", list).startsWith("proved only in part"));
+        assertTrue(script(receipt, "--key", list).startsWith("open. "));
         assertTrue(script(receipt, "--key", list, "--consistency", proofFor(receipt, list))
                 .startsWith("the receipt is valid"));
     }
@@ -145,7 +145,7 @@ final class KeyListCommandTest {
         String list = rotateAndList();
         thief.run("put", "k", "open", "--table", "t").done();
         String fork = file("fork", thief.run("receipt", "k", "--table", "t").done());
-        assertInPart(cli.run("check", fork, "--key", list));
+        assertOpen(cli.run("check", fork, "--key", list));
         assertSays(1, "another history", cli.run("prove-consistency", "--from", fork, "--to", list));
         assertSays(
                 1, "another history", cli.run("check", fork, "--key", list, "--consistency", proofFor(honest, list)));
@@ -314,8 +314,8 @@ final class KeyListCommandTest {
                 member.run("prove-consistency", "--from", evidence, "--to", list)
                         .done());
         CliHarness.Result checked = cli.run("check", evidence, "--key", list, "--consistency", path("remote"));
-        assertInPart(checked);
-        assertFalse(checked.out().contains("no consistency"), checked.out());
+        assertSays(0, "Signed: default", checked);
+        assertSays(0, "has been retired since", checked);
     }
 
     private static Server start(Path directory, Map<String, String> more) throws IOException {

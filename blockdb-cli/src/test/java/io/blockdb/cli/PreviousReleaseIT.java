@@ -222,7 +222,10 @@ final class PreviousReleaseIT {
 
             assertTrue(here(0, first + " evidence -t people --from 2020-01-01 --yes --output ./old.html")
                     .out()
-                    .contains(PreviousRelease.IS_0_3 ? "The choice of records is not proved" : "All 5 writes: proved"));
+                    .contains(
+                            PreviousRelease.IS_0_3
+                                    ? "says nothing about changes of other records"
+                                    : "does not tell of breaks"));
             run(previous, "cli check old.html --key all.vkey");
             for (ClusterMember member : members) {
                 upgradeDuringWrites(member, members);
@@ -301,10 +304,13 @@ final class PreviousReleaseIT {
 
     /** Members of 0.3.0 sign no count, and that release calls the file too new. */
     private void answerAQuestion(ClusterMember upgraded, boolean majority) throws Exception {
-        here(0, "--url " + upgraded.url() + " evidence -t people --from 2020-01-01 --output ./answer.html");
+        String ask = "--url " + upgraded.url() + " evidence -t people --from 2020-01-01";
+        here(0, ask + " --output ./newest.html");
+        here(0, "check ./newest.html --key ./all.vkey --require genuine,complete");
+        here(0, ask + " --format 3 --output ./answer.html");
         String checked =
                 here(0, "check ./answer.html --key ./all.vkey --threshold 2").out();
-        assertTrue(checked.contains(majority ? "All 5 writes: proved" : "choice of records is not proved"), checked);
+        assertTrue(checked.contains(majority ? "Complete       proved" : "the server has chosen the records"), checked);
         String said = run(previous, "cli check answer.html --key all.vkey 2>&1 || echo exit $?");
         if (PreviousRelease.IS_0_3) {
             assertTrue(said.contains("version 3") && said.contains("exit 3") && !said.contains("forged"), said);

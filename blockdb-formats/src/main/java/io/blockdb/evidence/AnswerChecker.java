@@ -4,10 +4,8 @@ import static io.blockdb.evidence.EvidencePartChecker.require;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.base.TableName;
-import io.blockdb.proof.BlockHeader;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.CheckpointVerifier;
-import io.blockdb.proof.InclusionProof;
 import io.blockdb.proof.JsonReader;
 import io.blockdb.proof.Keyring;
 import io.blockdb.proof.MalformedException;
@@ -16,26 +14,20 @@ import io.blockdb.proof.ProvedEntry;
 import io.blockdb.proof.ProvedRevision;
 import io.blockdb.proof.ProvedState;
 import io.blockdb.proof.Receipt;
-import io.blockdb.proof.ReceiptVerifier;
-import io.blockdb.proof.ShardLayout;
 import io.blockdb.proof.StateQuestion;
 import io.blockdb.proof.StateRoot;
 import io.blockdb.proof.evidence.EntryCount;
-import io.blockdb.service.Cut;
-import io.blockdb.service.ReadPoint;
+import io.blockdb.proof.evidence.Totals;
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the lines that a part has only in version 3, by the steps of docs/evidence-questions.md. Its caller reads the others.
+ * Checks the lines that a part has only if it answers a question, by the steps of docs/evidence-questions.md. Its caller reads the others.
  *
  * <p>Threading: one thread; used once.
  */
@@ -47,87 +39,29 @@ final class AnswerChecker {
     private final Checkpoint head;
     private final long start;
     private final long end;
-    private final Map<Long, Long> blockTimes = new HashMap<>();
-    private final @Nullable ShardLayout layout;
+    private final Bounds bounds;
     private final List<ProvedEntry> writes = new ArrayList<>();
     private final Set<Long> listed = new HashSet<>();
 
-    /** Reads and checks the bounds. */
-    AnswerChecker(EvidencePartChecker part, Keyring keyring, Evidence.Beginning beginning)
-            throws MalformedException, ProofException {
+    private Coverage.Proves proves = Coverage.Proves.NOTHING;
+
+    /** What the second root or totals say: the table has that many entries in that many blocks. */
+    private long laterEntries;
+
+    private long laterBlocks;
+
+    /** False if a proof of state rests on the signers' word that the table has not changed since its root. */
+    private boolean statesHaveRoots = true;
+
+    AnswerChecker(EvidencePartChecker part, Keyring keyring, Evidence.Beginning beginning, Bounds bounds) {
         this.part = part;
         this.keyring = keyring;
         this.beginning = beginning;
         this.question = Objects.requireNonNull(beginning.question());
         this.head = beginning.head();
-        JsonReader json = new JsonReader(part.take());
-        this.start = json.field('{', "start").number();
-        this.end = json.field(',', "end").number();
-        require(1 <= start && start <= end && end <= head.treeSize(), "the period is not within the checkpoint");
-        headers(json.field(',', "headers"));
-        this.layout = layout(json.field(',', "layout").acceptNull() ? null : json.receipt());
-        EvidencePartChecker.end(json);
-        require(
-                question.from() == null ? start == 1 : isBound(question.from(), start),
-                "the period begins with block " + start + ", which is not what the question says");
-        require(
-                isBound(question.to(), end),
-                "the period ends with block " + (end - 1) + ", which is not what the question says");
-    }
-
-    private void headers(JsonReader json) throws MalformedException, ProofException {
-        for (long height : AnswerWriter.headerHeights(start, end, head)) {
-            json.expect(blockTimes.isEmpty() ? '[' : ',');
-            byte[] bytes = json.field('{', "header").bytes();
-            BlockHeader header = BlockHeader.parse(bytes, 0, bytes.length);
-            InclusionProof path = new InclusionProof(
-                    height, head.treeSize(), json.field(',', "block_path").hashes());
-            json.expect('}');
-            require(
-                    header.height() == height
-                            && header.ledgerId().equals(head.origin().ledgerId())
-                            && path.proves(header.hash(), head.root()),
-                    "the header of block " + height + " is not in the checkpoint");
-            blockTimes.put(height, header.timestamp());
-        }
-        json.expect(']');
-    }
-
-    private long timeOf(long height) {
-        return Objects.requireNonNull(blockTimes.get(height));
-    }
-
-    private boolean isBound(@Nullable String moment, long bound) {
-        ReadPoint point = EvidenceQuestion.point(moment);
-        Cut cut = point.cut();
-        Long time = point.micros();
-        if (cut != null) {
-            return cut.heights().size() == beginning.shards() && cut.height(beginning.shard()) + 1 == bound;
-        }
-        boolean last = bound == head.treeSize();
-        return time == null ? last : (bound == 1 || timeOf(bound - 1) <= time) && (last || timeOf(bound) > time);
-    }
-
-    private @Nullable ShardLayout layout(@Nullable Receipt receipt) throws MalformedException, ProofException {
-        if (receipt == null) {
-            require(beginning.shards() == 1, "the layout of the shards is missing");
-            return null;
-        }
-        ShardLayout proved = ShardLayout.parse(value(receipt, ShardLayout.TABLE, ShardLayout.KEY));
-        require(
-                proved.count() == beginning.shards()
-                        && proved.ledger(beginning.shard()).equals(head.origin().ledgerId()),
-                "the layout has other shards than the file");
-        return proved;
-    }
-
-    /** The proved value of an entry of a system table. */
-    private byte[] value(Receipt receipt, TableName table, String key) throws ProofException {
-        ProvedEntry entry = ReceiptVerifier.verifyUnder(receipt, head);
-        require(
-                entry.table().equals(table) && Arrays.equals(entry.key(), key.getBytes(UTF_8)) && entry.value() != null,
-                "entry " + entry.sequence() + " does not show the value of '" + key + "' in " + table);
-        return Objects.requireNonNull(entry.value());
+        this.bounds = bounds;
+        this.start = bounds.start;
+        this.end = bounds.end;
     }
 
     private boolean isInPeriod(@Nullable ProvedEntry entry) {
@@ -147,7 +81,7 @@ final class AnswerChecker {
                 boolean replacedBefore =
                         i + 1 < history.size() && history.get(i + 1).entry().height() < start;
                 require(
-                        entry.height() < end && (!replacedBefore || isInPeriod(erasure)),
+                        !replacedBefore || isInPeriod(erasure),
                         "entry " + entry.sequence() + " does not belong to the period");
                 Stream.of(entry, erasure).filter(this::isInPeriod).forEach(each -> listed.add(each.sequence()));
                 if (isInPeriod(entry)) {
@@ -163,31 +97,63 @@ final class AnswerChecker {
             require(
                     matching.equals(listed.stream().sorted().toList()),
                     "the listed entries are not among those of the period, in their order");
+            require(
+                    !beginning.appliesKind() || Corrections.listsExactly(question, revisions, start, listed),
+                    "the listed writes are not those of the kinds that the question names");
         }
     }
 
-    /** Reads the count, the roots and the proofs of state. */
+    /** Reads the count, the roots or totals, and the proofs of state. */
     Answer.Period completeness(List<Evidence.Revision> revisions) throws MalformedException, ProofException {
         boolean hasPeriod = question.kind() != EvidenceQuestion.Kind.FIND;
         Answer.Count count = hasPeriod && part.isNext("count") ? count() : null;
-        Answer.Roots roots = hasPeriod && part.isNext("roots") ? roots(count) : null;
-        // Without the states, roots would give a check mark to a file with an older value as "before".
-        boolean hasStates = roots != null
-                || part.isNext("state")
-                || revisions.isEmpty()
-                || question.provedAt(start, end).isEmpty();
-        if (hasStates) {
+        boolean hasRoots = hasPeriod && part.isNext("roots");
+        long rootHeight = hasRoots ? roots(count) : -1;
+        boolean hasTotals = hasPeriod && !hasRoots && beginning.tellsOfBreaks() && part.isNext("totals");
+        if (hasTotals) {
+            totals(count, Corrections.count(revisions, start));
+        }
+        // One member can add false roots or totals. A reader who requires several signers must not depend on these
+        // alone.
+        if (keyring.threshold() > 1 && (count == null || count.signers() == 0)) {
+            proves = Coverage.Proves.NOTHING;
+        }
+        // Without the states, a file with an older value as "before" would be proved.
+        if (hasRoots || hasTotals || part.isNext("state")) {
             for (List<Evidence.Revision> history : Answer.byKey(revisions).values()) {
                 for (long blocks : question.provedAt(start, end)) {
                     state(history, blocks);
                 }
             }
         }
-        long shown = writes.stream()
+        return new Answer.Period(
+                start,
+                end,
+                bounds.timeOf(start - 1),
+                bounds.timeOf(end - 1),
+                bounds.layout,
+                listed,
+                listedWrites(),
+                count,
+                rootHeight);
+    }
+
+    private long listedWrites() {
+        return writes.stream()
                 .filter(write -> listed.contains(write.sequence()))
                 .count();
-        return new Answer.Period(
-                start, end, timeOf(start - 1), timeOf(end - 1), layout, listed, shown, count, roots, hasStates);
+    }
+
+    /** How far the lines that were read prove the answer. */
+    Coverage coverage() {
+        boolean knowsRows = question.filters().isEmpty()
+                || beginning.appliesKind()
+                || (!beginning.tellsOfBreaks() && listedWrites() == writes.size());
+        // An idle table gets no new root. Its old one fits, but says nothing about later blocks.
+        boolean reaches = laterBlocks >= end || (question.to() == null && laterBlocks > start);
+        return proves != Coverage.Proves.NOTHING && knowsRows && reaches && statesHaveRoots
+                ? part.coverage.build(proves, Math.min(laterBlocks, end))
+                : part.coverage.build(Coverage.Proves.NOTHING, end);
     }
 
     private Answer.Count count() throws MalformedException, ProofException {
@@ -202,7 +168,7 @@ final class AnswerChecker {
                         && new EntryCount(EntryCount.hashOf(question.table()), start, end, counted).equals(count),
                 "the count is about another history, table or period");
         CheckpointVerifier trusted = keyring.of(head.origin().ledgerId());
-        int signers = trusted.countSigners(note);
+        int signers = trusted.countSignersWithoutStolenKeys(note);
         if (signers >= keyring.threshold()) {
             trusted.verify(note);
         }
@@ -212,14 +178,66 @@ final class AnswerChecker {
         return new Answer.Count(counted, signers >= keyring.threshold() ? signers : 0);
     }
 
-    private Answer.Roots roots(Answer.@Nullable Count count) throws MalformedException, ProofException {
+    /** @param older null for the state before the first entry */
+    private record TwoReceipts(@Nullable Receipt older, Receipt newer) {}
+
+    private TwoReceipts twoReceipts(String field) throws MalformedException {
         JsonReader json = new JsonReader(part.take());
-        json.field('{', "roots").expect('[');
+        json.field('{', field).expect('[');
         Receipt older = json.acceptNull() ? null : json.receipt();
         json.expect(',');
         Receipt newer = json.receipt();
         json.expect(']');
         EvidencePartChecker.end(json);
+        return new TwoReceipts(older, newer);
+    }
+
+    private byte[] value(Receipt receipt, TableName table, byte[] key) throws ProofException {
+        ProvedEntry entry = part.systemEntry(receipt, table, key);
+        part.coverage.dated(entry.height(), entry.timestamp());
+        part.coverage.reliesOn(entry.height());
+        return Objects.requireNonNull(entry.value());
+    }
+
+    /** Refuses a part that contradicts a number of writes which the ledger shows within the period. */
+    private void requireAtLeast(long shown, String by, Answer.@Nullable Count count) throws ProofException {
+        String numbers = "the " + by + " show at least " + shown;
+        require(count == null || shown <= count.writes(), "the count of the writes is false: " + numbers);
+        require(
+                shown <= writes.size() || !question.filters().isEmpty(),
+                "a write is missing: " + numbers + ", and the file has " + writes.size());
+    }
+
+    private void totals(Answer.@Nullable Count count, long corrections) throws MalformedException, ProofException {
+        TwoReceipts both = twoReceipts("totals");
+        Totals first = totalsAt(start, both.older);
+        Totals second = totalsAt(end, both.newer);
+        requireAtLeast(second.writesSince(first), "totals", count);
+        require(
+                writes.size() <= second.writesSince(first) && corrections <= second.correctionsSince(first),
+                "the totals are false: the file has more writes than they allow");
+        laterBlocks = second.blocks();
+        laterEntries = second.entries();
+        if (writes.size() == second.writesSince(first)) {
+            proves = Coverage.Proves.WRITES;
+        } else if (Corrections.areAskedBy(question) && corrections == second.correctionsSince(first)) {
+            proves = Coverage.Proves.CORRECTIONS;
+        }
+    }
+
+    private Totals totalsAt(long bound, @Nullable Receipt receipt) throws MalformedException, ProofException {
+        Totals totals = receipt == null
+                ? Totals.NONE
+                : Totals.parse(value(receipt, Totals.TABLE, Totals.key(question.table(), bound)));
+        require(totals.blocks() == bound, "the totals are not those of the period's bounds");
+        return totals;
+    }
+
+    /** Returns the later of the blocks that have the roots. */
+    private long roots(Answer.@Nullable Count count) throws MalformedException, ProofException {
+        TwoReceipts both = twoReceipts("roots");
+        Receipt older = both.older;
+        Receipt newer = both.newer;
         StateRoot first = older == null ? null : root(older);
         StateRoot second = root(newer);
         long from = first == null ? 1 : first.blocks();
@@ -227,19 +245,20 @@ final class AnswerChecker {
         require(
                 from <= start && from <= second.blocks(),
                 "the first root is not from before the period and the second root");
-        require(
-                count == null || from < start || second.blocks() > end || between <= count.writes(),
-                "the count of the writes is false: the roots show at least " + between);
-        return new Answer.Roots(
-                from,
-                second.blocks(),
-                Math.max(newer.height(), older == null ? 0 : older.height()),
-                between == writes.size() && writes.stream().allMatch(write -> write.height() < second.blocks()));
+        if (from == start && second.blocks() <= end) {
+            requireAtLeast(between, "roots", count);
+        }
+        laterBlocks = second.blocks();
+        laterEntries = second.entries();
+        if (between == writes.size() && writes.stream().allMatch(write -> write.height() < second.blocks())) {
+            proves = Coverage.Proves.WRITES;
+        }
+        return Math.max(newer.height(), older == null ? 0 : older.height());
     }
 
     private StateRoot root(Receipt receipt) throws MalformedException, ProofException {
-        StateRoot root =
-                StateRoot.parse(value(receipt, StateRoot.TABLE, question.table().toString()));
+        StateRoot root = StateRoot.parse(
+                value(receipt, StateRoot.TABLE, question.table().toString().getBytes(UTF_8)));
         require(
                 root.shard() == beginning.shard() && root.shards() == beginning.shards(),
                 "a root comes from another shard");
@@ -251,6 +270,7 @@ final class AnswerChecker {
         ProvedEntry oldest = history.get(0).entry();
         ProvedState state =
                 part.statePage(StateQuestion.key(question.table(), oldest.key()).at(blocks));
+        statesHaveRoots &= state.root().blocks() >= blocks || state.root().entries() >= laterEntries;
         List<Long> shown = history.stream()
                 .map(Evidence.Revision::entry)
                 .filter(entry -> entry.height() < blocks)

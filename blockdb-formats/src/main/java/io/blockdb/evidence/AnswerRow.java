@@ -37,15 +37,13 @@ public record AnswerRow(
                 : time(answer, question.to(), Answer.Period::endTime);
         List<AnswerRow> rows = new ArrayList<>();
         for (Evidence.Part part : answer.parts()) {
+            DiffQuery wanted = part.beginning().appliesKind() ? question.diff() : DiffQuery.of(question.table());
             Set<Long> listed = Objects.requireNonNull(part.period()).listed();
             for (List<Evidence.Revision> history :
                     Answer.byKey(part.revisions()).values()) {
                 rows.addAll(
                         question.kind() == EvidenceQuestion.Kind.DIFF
-                                ? change(
-                                        history,
-                                        listed,
-                                        new ChangeBuilder<>(DiffQuery.of(question.table()), fromTime, toTime))
+                                ? change(history, listed, new ChangeBuilder<>(wanted, fromTime, toTime))
                                 : steps(history, listed));
             }
         }
@@ -101,12 +99,9 @@ public record AnswerRow(
     }
 
     private static AnswerRow step(@Nullable ProvedEntry last, ProvedEntry write) {
-        if (write.deletion()) {
-            return new AnswerRow(write, RecordChange.Kind.DELETED, last, null);
-        }
-        return last == null || last.deletion() || (last.expiresAt() != 0 && last.expiresAt() <= write.timestamp())
-                ? new AnswerRow(write, RecordChange.Kind.ADDED, null, write)
-                : new AnswerRow(write, RecordChange.Kind.CHANGED, last, write);
+        RecordChange.Kind kind = Corrections.kindOf(last, write);
+        return new AnswerRow(
+                write, kind, kind == RecordChange.Kind.ADDED ? null : last, write.deletion() ? null : write);
     }
 
     /**

@@ -7,18 +7,16 @@ import io.blockdb.base.TableName;
 import io.blockdb.base.TimeText;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Revision;
-import io.blockdb.db.Snapshot;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.MalformedException;
-import io.blockdb.proof.Receipt;
 import io.blockdb.proof.ShardLayout;
-import io.blockdb.proof.StateProof;
 import io.blockdb.proof.StateQuestion;
 import io.blockdb.proof.StateRoot;
 import io.blockdb.proof.evidence.EntryCount;
 import io.blockdb.service.Cut;
 import io.blockdb.service.ErrorCode;
 import io.blockdb.service.ReadPoint;
+import io.blockdb.service.Recording;
 import io.blockdb.service.Replica;
 import io.blockdb.service.StoreException;
 import io.blockdb.service.Task;
@@ -27,8 +25,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.Objects;
-import java.util.Set;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,11 +33,16 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: one thread. An instance writes one part.
  */
 public final class AnswerWriter {
-    static final int VERSION = 3;
+    /** The first version of the format that has questions. */
+    static final int FIRST_VERSION = 3;
+
+    /** How often a part is begun again because a block that was on its way has moved a bound. */
+    private static final int ATTEMPTS = 3;
 
     /** A root is written soon after its blocks. So those next to a bound are among this many entries of {@code _state}. */
     private static final int ROOTS_NEARBY = 16;
 
+    private final Replica replica;
     private final BlockDb db;
     private final EvidenceWriter.Cosigners cosigners;
     private final AnswerRequest request;
@@ -49,7 +50,11 @@ public final class AnswerWriter {
     private final TableName table;
     private final @Nullable ShardLayout layout;
     private final int bytesMax;
-    private final EvidenceWriter part;
+    private final boolean proved;
+    private EvidenceWriter part;
+
+    /** The blocks from {@code start} to before {@code end}. */
+    private record Blocks(long start, long end) {}
 
     private record RootEntry(long sequence, long blocks, long entries) {
         /** What needs no receipt: block 0 has no entry of a client. */
@@ -60,6 +65,7 @@ public final class AnswerWriter {
     public AnswerWriter(Replica replica, EvidenceWriter.Cosigners cosigners, AnswerRequest request, int bytesMax)
             throws IOException {
         request.question().requireAnswerable();
+        this.replica = replica;
         this.db = replica.database();
         this.cosigners = cosigners;
         this.request = request;
@@ -67,11 +73,16 @@ public final class AnswerWriter {
         this.table = question.table();
         this.layout = db.shard().layout();
         this.bytesMax = bytesMax;
-        this.part = new EvidenceWriter(replica, cosigners, question.wholeTable(), request.rights(), bytesMax);
+        this.proved = request.complete() && db.provedTables().isProved(table);
+        this.part = emptyPart();
+    }
+
+    private EvidenceWriter emptyPart() throws IOException {
+        return new EvidenceWriter(replica, cosigners, question.wholeTable(), request.rights(), bytesMax);
     }
 
     /**
-     * Returns the part.
+     * Returns the part in version 3.
      *
      * @param checkpoints signs the ledger as it is
      * @param anchors what the anchors have accepted so far
@@ -79,107 +90,178 @@ public final class AnswerWriter {
      * @throws io.blockdb.db.CheckpointPendingException if the count or the root is not ready yet
      */
     public byte[] write(Task<Checkpoint> checkpoints, List<AnchoredCheckpoint> anchors) throws IOException {
-        boolean proved = request.complete() && db.provedTables().isProved(table);
-        if (proved) {
-            confirm(db.snapshot().height() + 1); // The checkpoint must cover the root of the last write.
-        }
+        confirmRoot(size()); // The checkpoint must cover the root of the last write.
         Checkpoint head = checkpoints.run();
-        long start = question.from() == null ? 1 : bound(question.from(), head);
-        long end = bound(question.to(), head);
+        Blocks period = period(head.treeSize(), head.treeSize());
+        // The count may be pending, so it comes before all work that each request would repeat.
+        Checkpoint count = count(period, head);
+        try {
+            confirmRoot(head.treeSize()); // An older confirmation could not be proved to continue the checkpoint.
+            AnswerSelector selected = select(period, false);
+            part.beginning(FIRST_VERSION, head, request.page(), request.made(), question::write);
+            part.bounds(period.start, period.end, head);
+            records(selected, count, head);
+            roots(period, count, selected.writes(), head);
+            return part.end(head, anchors);
+        } catch (StoreException e) {
+            throw withAdvice(e, period);
+        }
+    }
+
+    /**
+     * Returns the part in version 4. That may add totals to the ledger.
+     *
+     * @param recording that of the table and the period, in all shards
+     * @param admin whether the caller may raise the level for totals
+     */
+    public byte[] write(
+            Task<Checkpoint> checkpoints, List<AnchoredCheckpoint> anchors, Recording recording, boolean admin)
+            throws IOException {
+        confirmRoot(size());
+        boolean corrections = Corrections.areAskedBy(question);
+        for (int attempt = 1; attempt <= ATTEMPTS; ) {
+            long present = proved ? db.engine().totals().present(table) : size();
+            Blocks period = period(size(), present);
+            // While the clock is behind the question's time, the totals themselves move its bound.
+            boolean totals = attempt < ATTEMPTS && recordTotals(period, admin);
+            if (isCounted()) {
+                long unused =
+                        db.engine().count(table, period.start, period.end); // It may be pending, so it comes early.
+            }
+            try {
+                confirmRoot(period.end);
+                AnswerSelector selected = select(period, totals && corrections);
+                // It is signed last. Whoever compares it with their own checkpoint thereby compares every root.
+                Checkpoint head = checkpoints.run();
+                if (period.equals(period(head.treeSize(), period.end))) {
+                    lines(period, recording, selected, totals, head);
+                    return part.end(head, anchors);
+                }
+                attempt++;
+            } catch (StoreException e) {
+                if (e.code() != ErrorCode.TOO_LARGE || !totals || !corrections) {
+                    throw withAdvice(e, period);
+                }
+                corrections = false; // The answer alone may fit. Then it is signed, and not proved.
+            }
+            part = emptyPart();
+        }
+        throw new StoreException(
+                ErrorCode.BUSY,
+                "the ledger still gets blocks from before the question's time: repeat the request later");
+    }
+
+    private void lines(Blocks period, Recording recording, AnswerSelector selected, boolean totals, Checkpoint head)
+            throws IOException {
+        Checkpoint count = count(period, head);
+        part.beginning(EvidenceWriter.VERSION, head, request.page(), request.made(), question::write);
+        part.bounds(period.start, period.end, head);
+        part.line(json -> RecordingLine.write(recording, json));
+        records(selected, count, head);
+        if (totals) {
+            var recorded = db.engine().totals();
+            receipts("totals", recorded.sequence(table, period.start), recorded.sequence(table, period.end), head);
+        } else if (isProvable()) {
+            roots(period, count, selected.writes(), head);
+        }
+    }
+
+    private boolean isCounted() {
+        return request.complete() && question.kind() != EvidenceQuestion.Kind.FIND;
+    }
+
+    private boolean isProvable() {
+        return proved && isCounted() && (question.filters().isEmpty() || question.filtersOnlyByKind());
+    }
+
+    /** Returns whether the part gets totals. */
+    private boolean recordTotals(Blocks period, boolean admin) throws IOException {
+        if (isProvable() && period.end > 1) {
+            return db.engine().totals().record(table, period.start, period.end, admin);
+        }
+        Long time = question.lastTime();
+        if (time != null && db.block(size() - 1).timestamp() < time) {
+            // An idle ledger looks like an old copy. The block of these totals shows that it has reached the time.
+            boolean unused = db.engine().totals().record(table, period.end, period.end, admin);
+        }
+        return false;
+    }
+
+    private long size() throws IOException {
+        return db.snapshot().height() + 1;
+    }
+
+    private void confirmRoot(long blocks) throws IOException {
+        if (proved) {
+            StateRoot unused = part.confirmRoot(blocks);
+        }
+    }
+
+    /**
+     * The question's blocks in a ledger of some size.
+     *
+     * @param present the end of a question that names none
+     */
+    private Blocks period(long size, long present) throws IOException {
+        long start = question.from() == null ? 1 : bound(question.from(), size);
+        long end = question.to() != null ? bound(question.to(), size) : start <= present ? present : size;
         if (start > end) {
             throw new IllegalArgumentException("the period ends before it begins: 'from' must be the earlier moment");
         }
-        // The count may be pending, so it comes before all work that each request would repeat.
-        Checkpoint count =
-                request.complete() && question.kind() != EvidenceQuestion.Kind.FIND ? count(start, end, head) : null;
-        AnswerSelector selected = new AnswerSelector(db, request, start, end, bytesMax);
-        try {
-            selected.select();
-            part.beginning(VERSION, head, request.page(), request.made(), question::write);
-            bounds(start, end, head);
-            records(selected, head);
-            if (count != null) {
-                part.line(json -> json.writeStringField("count", count.note()));
-                // If a filter hides writes, roots would prove nothing, and show the size of the table.
-                if (proved
-                        && Objects.requireNonNull(EntryCount.in(count)).entries()
-                                == selected.writes().size()) {
-                    roots(start, end, selected.writes(), head);
-                }
-            }
-            if (proved) {
-                states(selected.keys, question.provedAt(start, end), head);
-            }
-            return part.end(head, anchors);
-        } catch (StoreException e) {
-            throw e.code() == ErrorCode.TOO_LARGE
-                    ? tooLarge(selected, proved ? question.provedAt(end, end).size() : 0)
-                    : e;
-        }
-    }
-
-    /** Has the table's root written and confirmed for some blocks. Any proof does that, and each shard proves a prefix. */
-    private void confirm(long blocks) throws IOException {
-        StateProof unused =
-                db.provedTables().prove(StateQuestion.prefix(table, new byte[1]).at(blocks), 1);
+        return new Blocks(start, end);
     }
 
     /** The number of this ledger's blocks at a moment. */
-    private long bound(@Nullable String moment, Checkpoint head) throws IOException {
+    private long bound(String moment, long size) throws IOException {
         ReadPoint point = EvidenceQuestion.point(moment);
         Cut cut = point.cut();
-        Long time = point.micros();
         if (cut != null) {
-            return cut.height(layout == null ? 0 : layout.shardOf(head.origin().ledgerId())) + 1;
+            return cut.height(
+                            layout == null
+                                    ? 0
+                                    : layout.shardOf(
+                                            Objects.requireNonNull(db.engine().ledgerId())))
+                    + 1;
         }
-        if (time == null || time >= db.block(head.treeSize() - 1).timestamp()) {
-            return head.treeSize();
+        long time = Objects.requireNonNull(point.micros());
+        if (time >= db.block(size - 1).timestamp()) {
+            return size;
         }
         return time < db.block(0).timestamp() ? 1 : db.snapshotAtTime(time).height() + 1;
     }
 
-    private Checkpoint count(long start, long end, Checkpoint head) throws IOException {
-        EntryCount count =
-                new EntryCount(EntryCount.hashOf(table), start, end, db.engine().count(table, start, end));
+    private @Nullable Checkpoint count(Blocks period, Checkpoint head) throws IOException {
+        if (!isCounted()) {
+            return null;
+        }
+        EntryCount count = new EntryCount(
+                EntryCount.hashOf(table), period.start, period.end, db.engine().count(table, period.start, period.end));
         return cosigners.cosigned(db.engine().signCount(head, count));
     }
 
-    /** The blocks on both sides of both bounds. */
-    static List<Long> headerHeights(long start, long end, Checkpoint head) {
-        return Stream.of(start - 1, start, end - 1, end)
-                .distinct()
-                .filter(height -> height < head.treeSize())
-                .toList();
-    }
-
-    private void bounds(long start, long end, Checkpoint head) throws IOException {
-        part.line(json -> {
-            json.writeNumberField("start", start);
-            json.writeNumberField("end", end);
-            json.writeArrayFieldStart("headers");
-            for (long height : headerHeights(start, end, head)) {
-                Receipt any = db.receipt(db.block(height).firstSequence(), head);
-                json.writeStartObject();
-                json.writeStringField("header", EvidenceWriter.base64(any.header()));
-                EvidenceWriter.hashes(json, "block_path", any.blockPath());
-                json.writeEndObject();
-            }
-            json.writeEndArray();
-            json.writeFieldName("layout");
-            json.writeRawValue(receiptOrNull(
-                    db.snapshot().newestSequence(ShardLayout.TABLE, ShardLayout.KEY.getBytes(UTF_8)), head));
-        });
-    }
-
-    private String receiptOrNull(long sequence, Checkpoint head) throws IOException {
-        return sequence < 0 ? "null" : db.receipt(sequence, head).toJson();
-    }
-
-    private void records(AnswerSelector selected, Checkpoint head) throws IOException {
-        Snapshot state = db.snapshotAt(head.treeSize() - 1);
-        for (long sequence : selected.sequences) {
-            part.revision(db.receipt(sequence, head), state, head);
+    /**
+     * Selects the records, and makes their proofs of state.
+     *
+     * @param corrections whether to add every record with a write to an existing key
+     */
+    private AnswerSelector select(Blocks period, boolean corrections) throws IOException {
+        AnswerSelector selected = new AnswerSelector(db, request, period.start, period.end, bytesMax);
+        selected.select();
+        if (corrections) {
+            selected.addCorrections();
         }
+        if (proved) {
+            for (byte[] key : selected.keys) {
+                for (long blocks : question.provedAt(period.start, period.end)) {
+                    part.proveState(StateQuestion.key(table, key).at(blocks));
+                }
+            }
+        }
+        return selected;
+    }
+
+    private void records(AnswerSelector selected, @Nullable Checkpoint count, Checkpoint head) throws IOException {
+        part.revisions(selected.sequences, head);
         if (question.listsEntries()) {
             part.line(json -> {
                 json.writeArrayFieldStart("listed");
@@ -190,27 +272,40 @@ public final class AnswerWriter {
             });
         }
         part.names();
+        if (count != null) {
+            part.line(json -> json.writeStringField("count", count.note()));
+        }
     }
 
-    /** Adds the nearest roots around the writes. If they do not fit, they show a period that would. */
-    private void roots(long start, long end, NavigableSet<Long> writes, Checkpoint head) throws IOException {
-        RootEntry first = rootsNear(start, head).stream()
-                .filter(root -> root.blocks <= start)
+    /** Adds the nearest roots around the writes. */
+    private void roots(Blocks period, @Nullable Checkpoint count, NavigableSet<Long> writes, Checkpoint head)
+            throws IOException {
+        // If a filter hides writes, roots would prove nothing, and show the size of the table.
+        if (!proved
+                || count == null
+                || Objects.requireNonNull(EntryCount.in(count)).entries() != writes.size()) {
+            return;
+        }
+        RootEntry first = rootsNear(period.start, head).stream()
+                .filter(root -> root.blocks <= period.start)
                 .reduce(RootEntry.EMPTY, (older, newer) -> newer);
         long needed =
                 writes.isEmpty() ? first.blocks : db.blockOf(writes.last()).height() + 1;
         // After the proofs were switched off and on, a later root can have the same entries. It proves more blocks.
-        RootEntry second = rootsNear(end, head).stream()
+        RootEntry second = rootsNear(period.end, head).stream()
                 .filter(root -> root.blocks >= needed)
                 .reduce((older, newer) -> newer.entries == older.entries ? newer : older)
                 .orElse(null);
         if (second != null) {
-            String both = "[" + receiptOrNull(first.sequence, head) + "," + receiptOrNull(second.sequence, head) + "]";
-            part.line(json -> {
-                json.writeFieldName("roots");
-                json.writeRawValue(both);
-            });
+            receipts("roots", first.sequence, second.sequence, head);
         }
+    }
+
+    private void receipts(String field, long older, long newer, Checkpoint head) throws IOException {
+        part.line(json -> {
+            json.writeFieldName(field);
+            json.writeRawValue("[" + part.receiptOrNull(older, head) + "," + part.receiptOrNull(newer, head) + "]");
+        });
     }
 
     /** The last root that was written before a bound, and the next ones. */
@@ -231,20 +326,16 @@ public final class AnswerWriter {
         return roots;
     }
 
-    private void states(Set<byte[]> keys, List<Long> moments, Checkpoint head) throws IOException {
-        confirm(head.treeSize()); // An older confirmation could not be proved to continue the checkpoint.
-        for (byte[] key : keys) {
-            for (long blocks : moments) {
-                part.state(StateQuestion.key(table, key).at(blocks), head);
-            }
+    /** Tells somebody whose answer is too large how to narrow the question. */
+    private StoreException withAdvice(StoreException failure, Blocks period) throws IOException {
+        if (failure.code() != ErrorCode.TOO_LARGE) {
+            return failure;
         }
-    }
-
-    private StoreException tooLarge(AnswerSelector selected, int states) throws IOException {
         String advice = "narrow the conditions";
         if (question.kind() != EvidenceQuestion.Kind.FIND) {
-            Long later =
-                    selected.laterStart(layout == null ? bytesMax : EvidenceWriter.BYTES_MAX / layout.count(), states);
+            int states = proved ? question.provedAt(period.end, period.end).size() : 0;
+            Long later = new AnswerSelector(db, request, period.start, period.end, bytesMax)
+                    .laterStart(layout == null ? bytesMax : EvidenceWriter.BYTES_MAX / layout.count(), states);
             advice = later == null
                     ? "shorten the period, or add a filter on the keys"
                     : "split the period. The part from " + TimeText.of(later) + " on should fit";

@@ -4,8 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.base.Hash;
 import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.CheckpointVerifier.KeyEnd;
 import io.blockdb.proof.ProvedEntry;
 import io.blockdb.proof.VerifierKey;
+import io.blockdb.service.Recording;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HexFormat;
@@ -18,8 +20,9 @@ import org.jspecify.annotations.Nullable;
  *
  * @param selection the records that it is about
  * @param parts one for each ledger, in the order of the shards
+ * @param unlinked whether it needs a retired key, and no consistency proof leads to the end of that key
  */
-public record Evidence(EvidenceSelection selection, List<Part> parts) {
+public record Evidence(EvidenceSelection selection, List<Part> parts, boolean unlinked) {
     private static final int FINGERPRINT_BYTES = 16;
 
     /**
@@ -28,20 +31,26 @@ public record Evidence(EvidenceSelection selection, List<Part> parts) {
      * @param beginning its first line
      * @param revisions in the order of the ledger
      * @param names the names of authors by their ids. Only the seal vouches for them
-     * @param complete whether proofs of state show that no revision is missing. Otherwise only the seal says so
-     * @param shownKeys the keys in those proofs
+     * @param end the block after the last one that it is about
+     * @param coverage how far its proofs go
+     * @param recording null before version 4. Only the seal vouches for it
+     * @param shownKeys the keys in its proofs of state
      * @param anchors checkpoints that the ledger continues
      * @param sealedBy the key that has signed all of the part
+     * @param keyEnd where the key list ends that key; null if it is current
      * @param period null unless the file answers a question
      */
     public record Part(
             Beginning beginning,
             List<Revision> revisions,
             Map<String, String> names,
-            boolean complete,
+            long end,
+            Coverage coverage,
+            @Nullable Recording recording,
             List<RevealedKey> shownKeys,
             List<Anchor> anchors,
             VerifierKey sealedBy,
+            @Nullable KeyEnd keyEnd,
             Answer.@Nullable Period period) {}
 
     /**
@@ -54,9 +63,9 @@ public record Evidence(EvidenceSelection selection, List<Part> parts) {
      * @param made when the file was begun, by its maker's clock
      * @param page the hash of the page that its maker has put around it
      * @param keys the keys of the ledger, as the part names them
-     * @param head it shows the state after the blocks of this checkpoint
+     * @param head the checkpoint of its receipts
      * @param version that of its format
-     * @param question what it answers; null before version 3. With a question, the selection is the whole table
+     * @param question what it answers; null for whole histories. With a question, the selection is the whole table
      */
     public record Beginning(
             EvidenceSelection selection,
@@ -68,7 +77,17 @@ public record Evidence(EvidenceSelection selection, List<Part> parts) {
             List<VerifierKey> keys,
             Checkpoint head,
             int version,
-            @Nullable EvidenceQuestion question) {}
+            @Nullable EvidenceQuestion question) {
+        /** Whether the part has version 4. */
+        boolean tellsOfBreaks() {
+            return version >= EvidenceWriter.VERSION;
+        }
+
+        /** Whether the checker chooses the rows by their kinds, so that the part may have other records too. */
+        boolean appliesKind() {
+            return tellsOfBreaks() && question != null && question.filtersOnlyByKind();
+        }
+    }
 
     /**
      * One write of a record.
@@ -97,10 +116,14 @@ public record Evidence(EvidenceSelection selection, List<Part> parts) {
         return question == null ? null : new Answer(question, parts);
     }
 
-    /** Whether it is proved that nothing is missing. */
+    /** How the changes have reached the ledger; null before version 4. */
+    public @Nullable Recording recording() {
+        return parts.get(0).recording();
+    }
+
+    /** Whether each part has a proof that nothing is missing. The {@link Verdict} says what that is worth, and until when. */
     public boolean complete() {
-        Answer answer = answer();
-        return answer == null ? parts.stream().allMatch(Part::complete) : answer.verdict() == Answer.Verdict.PROVED;
+        return parts.stream().allMatch(part -> part.coverage().proves() != Coverage.Proves.NOTHING);
     }
 
     /** What the proofs of completeness show of the keys of other records. */

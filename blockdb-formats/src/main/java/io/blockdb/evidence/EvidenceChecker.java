@@ -2,6 +2,9 @@ package io.blockdb.evidence;
 
 import static io.blockdb.evidence.EvidencePartChecker.require;
 
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.CheckpointVerifier.KeyEnd;
+import io.blockdb.proof.CheckpointVerifier.RetiredKeyPolicy;
 import io.blockdb.proof.Keyring;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.ProofException;
@@ -19,6 +22,28 @@ import java.util.Objects;
 public final class EvidenceChecker {
     private EvidenceChecker() {}
 
+    /** Remembers whether a proof to the end of a key is missing. */
+    private static final class KeyLinks implements RetiredKeyPolicy {
+        private final RetiredKeyPolicy proofs;
+        private boolean missing;
+
+        KeyLinks(RetiredKeyPolicy proofs) {
+            this.proofs = proofs;
+        }
+
+        @Override
+        public boolean leadsTo(Checkpoint checkpoint, KeyEnd end) throws ProofException {
+            boolean leads = proofs.leadsTo(checkpoint, end);
+            missing |= !leads;
+            return leads;
+        }
+
+        @Override
+        public void unproved(Checkpoint checkpoint, String reason) {
+            // The file stays valid. No proved claim rests on an extension line, and the signed ones name the key.
+        }
+    }
+
     /**
      * Checks the data with trusted keys.
      *
@@ -33,6 +58,18 @@ public final class EvidenceChecker {
 
     /** Like {@link #check(String, List, int)}, also for the keys of a key list. */
     public static Evidence check(String data, Keyring keyring) throws MalformedException, ProofException {
+        return check(data, keyring, (checkpoint, end) -> false);
+    }
+
+    /**
+     * Like {@link #check(String, Keyring)}, with the consistency proofs that lead to the ends of retired keys.
+     *
+     * @param proofs is asked only for those. What stays unproved is in the result
+     */
+    public static Evidence check(String data, Keyring keys, RetiredKeyPolicy proofs)
+            throws MalformedException, ProofException {
+        KeyLinks links = new KeyLinks(proofs);
+        Keyring keyring = keys.forThePast(links);
         // Otherwise whoever has the key could seal markup that leaves the data block.
         require(
                 data.chars().allMatch(c -> c == '\n' || (c >= ' ' && c <= '~' && c != '<')),
@@ -54,6 +91,8 @@ public final class EvidenceChecker {
             require(
                     other.selection().isSame(first.selection())
                             && Objects.equals(other.question(), first.question())
+                            && Objects.equals(
+                                    parts.get(i).recording(), parts.get(0).recording())
                             && other.shards() == first.shards()
                             && other.values() == first.values()
                             && other.made() == first.made()
@@ -66,7 +105,7 @@ public final class EvidenceChecker {
                 .distinct()
                 .count();
         require(ledgers == needed, "the parts of the file do not belong together");
-        Evidence evidence = new Evidence(first.selection(), parts);
+        Evidence evidence = new Evidence(first.selection(), parts, links.missing);
         Answer answer = evidence.answer();
         if (answer != null) {
             require(

@@ -50,13 +50,17 @@ final class EvidenceLineBuffer {
     }
 
     void add(Fields fields) throws IOException {
+        add(object(fields));
+    }
+
+    static String object(Fields fields) throws IOException {
         StringWriter text = new StringWriter();
         try (JsonGenerator json = JSON.createGenerator(text)) {
             json.writeStartObject();
             fields.write(json);
             json.writeEndObject();
         }
-        add(text.toString());
+        return text.toString();
     }
 
     /** Adds a JSON object that has no white space outside of its strings. */

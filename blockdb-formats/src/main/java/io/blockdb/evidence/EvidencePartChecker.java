@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.base.Hash;
 import io.blockdb.base.TableName;
+import io.blockdb.db.DiffQuery;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.CheckpointVerifier;
 import io.blockdb.proof.ConsistencyProof;
@@ -24,6 +25,7 @@ import io.blockdb.proof.StateQuestion;
 import io.blockdb.proof.StateSearch;
 import io.blockdb.proof.StateVerifier;
 import io.blockdb.proof.VerifierKey;
+import io.blockdb.service.Recording;
 import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -34,6 +36,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,6 +45,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: one thread.
  */
 final class EvidencePartChecker {
+    final Coverage.Builder coverage = new Coverage.Builder();
+
     private final Iterator<String> lines;
     private final Keyring keyring;
     private final MessageDigest digest = EvidenceLineBuffer.sha256();
@@ -86,13 +91,18 @@ final class EvidencePartChecker {
 
     static Evidence.Beginning beginning(String line) throws MalformedException {
         JsonReader json = new JsonReader(line);
-        int version = line.startsWith("{\"evidence\":1,")
-                ? 1
-                : line.startsWith("{\"evidence\":2,") ? 2 : AnswerWriter.VERSION;
+        int version = IntStream.range(1, EvidenceWriter.VERSION)
+                .filter(older -> line.startsWith("{\"evidence\":" + older + ","))
+                .findAny()
+                .orElse(EvidenceWriter.VERSION);
         json.field('{', "evidence").version("evidence version", version);
         String table = json.field(',', "table").string();
-        EvidenceQuestion question = version == AnswerWriter.VERSION ? EvidenceQuestion.read(table, json) : null;
-        boolean oneKey = question == null && choice(json.field(',', "kind").string(), "key", "prefix");
+        String kind = json.field(',', "kind").string();
+        boolean asks = version == EvidenceWriter.VERSION
+                ? !List.of("key", "prefix").contains(kind)
+                : version == AnswerWriter.FIRST_VERSION;
+        EvidenceQuestion question = asks ? EvidenceQuestion.read(table, kind, json) : null;
+        boolean oneKey = !asks && choice(kind, "key", "prefix");
         byte[] key = question == null ? json.field(',', "key").bytes() : new byte[0];
         long shard = json.field(',', "shard").number();
         long shards = json.field(',', "shards").number();
@@ -109,6 +119,9 @@ final class EvidencePartChecker {
             throw new MalformedException("there is no shard " + shard + " of " + shards);
         }
         try {
+            if (version == EvidenceWriter.VERSION && question != null && question.filtersOnlyByKind()) {
+                DiffQuery unused = question.diff(); // Refuses an unknown kind.
+            }
             EvidenceSelection selection = new EvidenceSelection(TableName.of(table), oneKey, key);
             return new Evidence.Beginning(
                     selection,
@@ -142,14 +155,13 @@ final class EvidencePartChecker {
         CheckpointVerifier trusted = keyring.of(head.origin().ledgerId());
         trusted.verify(head);
         require(!selection.oneKey() || isOfThisShard(selection.key()), "the record belongs to another shard");
-        AnswerChecker answer = beginning.question() == null ? null : new AnswerChecker(this, keyring, beginning);
-        List<Evidence.Revision> revisions = new ArrayList<>();
-        for (long last = -1; isNext("record"); ) {
-            Evidence.Revision revision = revision(new JsonReader(take()));
-            require(revision.entry().sequence() > last, "the entries are not in the order of the ledger");
-            last = revision.entry().sequence();
-            revisions.add(revision);
-        }
+        Bounds bounds = beginning.version() >= AnswerWriter.FIRST_VERSION ? new Bounds(this, beginning) : null;
+        long end = bounds == null ? head.treeSize() : bounds.end;
+        Recording recording = beginning.tellsOfBreaks() ? RecordingLine.read(take()) : null;
+        AnswerChecker answer = bounds == null || beginning.question() == null
+                ? null
+                : new AnswerChecker(this, keyring, beginning, bounds);
+        List<Evidence.Revision> revisions = revisions(end);
         if (answer != null) {
             answer.entries(revisions);
         }
@@ -161,17 +173,49 @@ final class EvidencePartChecker {
             end(json);
         }
         Answer.Period period = answer == null ? null : answer.completeness(revisions);
-        boolean complete = answer == null && isNext("state");
-        if (complete) {
-            completeness(revisions);
-        }
+        Coverage covered = answer == null ? completeness(revisions, end) : answer.coverage();
         List<RevealedKey> shownKeys =
                 shownInStates.stream().map(RevealedKey::in).toList();
         List<Evidence.Anchor> anchors = new ArrayList<>();
         while (isNext("anchor")) {
             anchors.add(anchor(new JsonReader(take())));
         }
-        return new Evidence.Part(beginning, revisions, names, complete, shownKeys, anchors, seal(), period);
+        VerifierKey sealer = seal();
+        return new Evidence.Part(
+                beginning,
+                revisions,
+                names,
+                end,
+                covered,
+                recording,
+                shownKeys,
+                anchors,
+                sealer,
+                trusted.endOf(sealer),
+                period);
+    }
+
+    private List<Evidence.Revision> revisions(long end) throws MalformedException, ProofException {
+        List<Evidence.Revision> revisions = new ArrayList<>();
+        for (long last = -1; isNext("record"); ) {
+            Evidence.Revision revision = revision(new JsonReader(take()));
+            ProvedEntry entry = revision.entry();
+            require(entry.sequence() > last, "the entries are not in the order of the ledger");
+            require(entry.height() < end, "entry " + entry.sequence() + " does not belong to the period");
+            last = entry.sequence();
+            coverage.dated(entry.height(), entry.timestamp());
+            revisions.add(revision);
+        }
+        return revisions;
+    }
+
+    /** Checks the receipt of an entry of a system table, which must have its value. */
+    ProvedEntry systemEntry(Receipt receipt, TableName table, byte[] key) throws ProofException {
+        ProvedEntry entry = ReceiptVerifier.verifyUnder(receipt, head);
+        require(
+                entry.table().equals(table) && Arrays.equals(entry.key(), key) && entry.value() != null,
+                "entry " + entry.sequence() + " does not show the expected value in " + table);
+        return entry;
     }
 
     private boolean isOfThisShard(byte[] key) {
@@ -218,22 +262,29 @@ final class EvidencePartChecker {
                         && erased.value() == null
                         && leaf.saltLength() > 0,
                 "entry " + entry.sequence() + " is not the erasure of entry " + erased.sequence());
+        coverage.reliesOn(entry.height());
         return entry;
     }
 
     /** The proofs of state must find exactly the revisions that have receipts. */
-    private void completeness(List<Evidence.Revision> revisions) throws MalformedException, ProofException {
+    private Coverage completeness(List<Evidence.Revision> revisions, long end)
+            throws MalformedException, ProofException {
+        if (!isNext("state")) {
+            return coverage.build(Coverage.Proves.NOTHING, end);
+        }
         Map<Long, byte[]> shown = new HashMap<>();
         revisions.forEach(
                 each -> shown.put(each.entry().sequence(), each.entry().key()));
         StateQuestion question;
         try {
-            question = selection.question(head.treeSize());
+            question = selection.question(end);
         } catch (IllegalArgumentException e) {
             throw new MalformedException(String.valueOf(e.getMessage()));
         }
+        long proved = end;
         while (question != null) {
             ProvedState page = statePage(question);
+            proved = Math.min(proved, page.root().blocks()); // Later blocks rest on the confirmation.
             for (ProvedRevision found : page.revisions()) {
                 require(
                         Arrays.equals(shown.remove(found.sequence()), found.key()),
@@ -242,6 +293,7 @@ final class EvidencePartChecker {
             question = page.nextQuestion().orElse(null);
         }
         require(shown.isEmpty(), "the proof of state lacks an entry that has a receipt");
+        return coverage.build(Coverage.Proves.WRITES, proved);
     }
 
     /** Reads and checks the next page of a proof of state. */
@@ -250,7 +302,13 @@ final class EvidencePartChecker {
         StateProof proof = StateProof.parse(take().getBytes(UTF_8));
         ProvedState page = StateVerifier.verify(proof, question, keyring);
         StateSearch.shownBy(proof, question, page.at()).forEach(shownInStates::add);
-        GrowthProof.parse(take().getBytes(UTF_8)).verify(head, page.checkpoint());
+        GrowthProof growth = GrowthProof.parse(take().getBytes(UTF_8));
+        if (beginning.tellsOfBreaks()) {
+            growth.verify(page.checkpoint(), head);
+        } else {
+            growth.verify(head, page.checkpoint());
+        }
+        coverage.reliesOn(proof.receipt().height());
         require(
                 page.root().shard() == beginning.shard() && page.root().shards() == beginning.shards(),
                 "the proof of state comes from another shard");

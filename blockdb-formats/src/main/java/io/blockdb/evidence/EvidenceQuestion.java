@@ -10,7 +10,9 @@ import io.blockdb.db.RecordChange;
 import io.blockdb.proof.JsonReader;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.service.Cut;
+import io.blockdb.service.HostedStore;
 import io.blockdb.service.ReadPoint;
+import io.blockdb.service.Recording;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -27,7 +29,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The question that an evidence file of version 3 answers, as its first line has it. Members send this record to each other.
+ * The question that an evidence file answers, as its first line has it. Members send this record to each other.
  *
  * @param table a client's table
  * @param kind which list is asked for
@@ -207,6 +209,23 @@ public record EvidenceQuestion(
         return ReadPoint.NOW.dated(cut, parts.group(2) == null ? null : Long.valueOf(parts.group(2)));
     }
 
+    /** The time of a moment that names no blocks; otherwise null. */
+    static @Nullable Long timeAlone(@Nullable String moment) {
+        ReadPoint point = point(moment);
+        return point.cut() == null ? point.micros() : null;
+    }
+
+    /** The time that a ledger must reach: that of the end, or without an end that of the start. Null if that moment is no time. */
+    @Nullable
+    Long lastTime() {
+        return timeAlone(to == null ? from : to);
+    }
+
+    /** Whether the only filter is the kind of change. From version 4 on, checkers apply that one themselves. */
+    boolean filtersOnlyByKind() {
+        return kind != Kind.FIND && filters.size() == 1 && filters.get(0).name.equals("kind");
+    }
+
     /** Whether another question selects the same rows. Sums and groups select none. */
     public boolean selectsAs(EvidenceQuestion other) {
         return equals(new EvidenceQuestion(other.table, other.kind, other.from, other.to, other.filters, sum, groupBy));
@@ -229,6 +248,11 @@ public record EvidenceQuestion(
             blocks.add(end);
         }
         return blocks;
+    }
+
+    /** How the changes of its period have reached the ledgers of a store. */
+    public Recording recording(HostedStore store) throws IOException {
+        return store.recording(table, from == null ? null : point(from), point(to));
     }
 
     /** All records of the table. */
@@ -306,9 +330,8 @@ public record EvidenceQuestion(
         json.writeStringField("group_by", groupBy);
     }
 
-    /** Reads what {@link #write} has written. */
-    static EvidenceQuestion read(String table, JsonReader json) throws MalformedException {
-        String kind = json.field(',', "kind").string();
+    /** Reads what {@link #write} has written after the kind. */
+    static EvidenceQuestion read(String table, String kind, JsonReader json) throws MalformedException {
         String from = json.field(',', "from").stringOrNull();
         String to = json.field(',', "to").stringOrNull();
         List<Filter> filters = new ArrayList<>();

@@ -20,17 +20,24 @@ import io.blockdb.proof.Receipt;
 import io.blockdb.proof.ShardLayout;
 import io.blockdb.proof.StateProof;
 import io.blockdb.proof.StateQuestion;
+import io.blockdb.proof.StateRoot;
 import io.blockdb.service.Entry;
 import io.blockdb.service.ErrorCode;
+import io.blockdb.service.Recording;
 import io.blockdb.service.Replica;
 import io.blockdb.service.StoreException;
+import io.blockdb.service.Task;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Queue;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -44,8 +51,11 @@ public final class EvidenceWriter {
     /** The most bytes of all parts of a file. A browser checks that much within seconds, and a small heap holds it. */
     public static final int BYTES_MAX = 16 << 20;
 
+    /** The newest version of the format. It tells of breaks, and only it can get a tick. */
+    public static final int VERSION = 4;
+
     /** Version 2 adds erasures without their reasons. Older checkers refuse it, so a part has it only if it must. */
-    static final int VERSION = 2;
+    private static final int VERSION_WITHOUT_REASONS = 2;
 
     static final TableName ERASURES = TableName.of("_erasures");
 
@@ -66,6 +76,11 @@ public final class EvidenceWriter {
 
     /** Many proofs of state have the same confirmation, so the other members sign each only once. */
     private final Map<Checkpoint, Checkpoint> confirmations = new HashMap<>();
+
+    private final Queue<StatePage> states = new ArrayDeque<>();
+    private long stateBytes;
+
+    private record StatePage(String json, long treeSize) {}
 
     /** The other members of a cluster. */
     @FunctionalInterface
@@ -91,7 +106,7 @@ public final class EvidenceWriter {
     }
 
     /**
-     * Returns the part.
+     * Returns the part in version 1 or 2.
      *
      * @param head the part shows the state after the blocks of this checkpoint
      * @param anchors what the anchors had accepted before that was signed
@@ -103,35 +118,118 @@ public final class EvidenceWriter {
     public byte[] write(Checkpoint head, List<AnchoredCheckpoint> anchors, Hash page, long made, boolean complete)
             throws IOException {
         Snapshot state = db.snapshotAt(head.treeSize() - 1);
+        List<Long> sequences = sequences(state);
+        boolean hidesReasons = false;
+        for (long sequence : rights.audits() ? List.<Long>of() : sequences) {
+            hidesReasons |= state.newestSequence(ERASURES, erasureKey(sequence)) >= 0;
+        }
+        beginning(hidesReasons ? VERSION_WITHOUT_REASONS : 1, head, page, made, this::writeSelection);
+        revisions(sequences, head);
+        names();
+        if (complete && state.isProved(selection.table())) {
+            proveState(selection.question(head.treeSize()));
+        }
+        return end(head, anchors);
+    }
+
+    /**
+     * Returns the part in version 4.
+     *
+     * @param checkpoints signs the ledger as it is. It is called after the proofs of state, so that it covers their roots
+     * @param recording that of the table from its beginning, in all shards
+     */
+    public byte[] write(
+            Task<Checkpoint> checkpoints,
+            List<AnchoredCheckpoint> anchors,
+            Hash page,
+            long made,
+            boolean complete,
+            Recording recording)
+            throws IOException {
+        Snapshot state = db.snapshot();
+        List<Long> sequences = sequences(state);
+        long end = state.height() + 1;
+        if (complete && state.isProved(selection.table())) {
+            // The table has no entry after its root. If the part ends there, its bounds date the last proved block.
+            end = Math.min(end, confirmRoot(end).blocks());
+            proveState(selection.question(end));
+        }
+        Checkpoint head = checkpoints.run();
+        beginning(VERSION, head, page, made, this::writeSelection);
+        bounds(1, end, head);
+        line(json -> RecordingLine.write(recording, json));
+        revisions(sequences, head);
+        names();
+        return end(head, anchors);
+    }
+
+    private List<Long> sequences(Snapshot state) throws IOException {
         int most = bytesMax / REVISION_BYTES_MIN;
         List<Long> sequences = state.sequences(selection.table(), selection.range(), most + 1);
         if (sequences.size() > most) {
             throw EvidenceLineBuffer.tooLarge();
         }
-        boolean hidesReasons = false;
-        for (long sequence : rights.audits() ? List.<Long>of() : sequences) {
-            hidesReasons |= state.newestSequence(ERASURES, erasureKey(sequence)) >= 0;
+        return sequences.stream().sorted().toList();
+    }
+
+    private void writeSelection(JsonGenerator json) throws IOException {
+        json.writeStringField("kind", selection.oneKey() ? "key" : "prefix");
+        json.writeStringField("key", base64(selection.key()));
+    }
+
+    /** Has the table's root written and confirmed for some blocks. Any proof does that, and each shard proves a prefix. */
+    StateRoot confirmRoot(long blocks) throws IOException {
+        StateProof any = db.provedTables()
+                .prove(StateQuestion.prefix(selection.table(), new byte[1]).at(blocks), 1);
+        try {
+            return StateRoot.parse(Objects.requireNonNull(any.receipt().value()));
+        } catch (MalformedException e) {
+            throw new IllegalStateException("a root that was just confirmed cannot be parsed", e);
         }
-        beginning(hidesReasons ? VERSION : 1, head, page, made, json -> {
-            json.writeStringField("kind", selection.oneKey() ? "key" : "prefix");
-            json.writeStringField("key", base64(selection.key()));
+    }
+
+    void bounds(long start, long end, Checkpoint head) throws IOException {
+        line(json -> {
+            json.writeNumberField("start", start);
+            json.writeNumberField("end", end);
+            json.writeArrayFieldStart("headers");
+            for (long height : Bounds.headerHeights(start, end, head)) {
+                Receipt any = db.receipt(db.block(height).firstSequence(), head);
+                json.writeStartObject();
+                json.writeStringField("header", base64(any.header()));
+                hashes(json, "block_path", any.blockPath());
+                json.writeEndObject();
+            }
+            json.writeEndArray();
+            json.writeFieldName("layout");
+            json.writeRawValue(receiptOrNull(
+                    db.snapshot().newestSequence(ShardLayout.TABLE, ShardLayout.KEY.getBytes(UTF_8)), head));
         });
-        for (long sequence : sequences.stream().sorted().toList()) {
+    }
+
+    String receiptOrNull(long sequence, Checkpoint head) throws IOException {
+        return sequence < 0 ? "null" : db.receipt(sequence, head).toJson();
+    }
+
+    void revisions(Collection<Long> sequences, Checkpoint head) throws IOException {
+        Snapshot state = db.snapshotAt(head.treeSize() - 1);
+        for (long sequence : sequences) {
             revision(db.receipt(sequence, head), state, head);
         }
-        names();
-        if (complete && state.isProved(selection.table())) {
-            state(selection.question(head.treeSize()), head);
-        }
-        return end(head, anchors);
     }
 
     void line(EvidenceLineBuffer.Fields fields) throws IOException {
         lines.add(fields);
     }
 
-    /** Adds the anchors and the seal, and returns the part. */
+    /** Adds the proofs of state, the anchors and the seal, and returns the part. */
     byte[] end(Checkpoint head, List<AnchoredCheckpoint> anchors) throws IOException {
+        for (StatePage page; (page = states.poll()) != null; ) {
+            lines.add(page.json);
+            long older = Math.min(head.treeSize(), page.treeSize);
+            long newer = Math.max(head.treeSize(), page.treeSize);
+            lines.add(new GrowthProof(db.consistency(older, newer), null).toJson());
+        }
         for (AnchoredCheckpoint anchored : anchors) {
             anchor(anchored, head);
         }
@@ -164,7 +262,7 @@ public final class EvidenceWriter {
     }
 
     /** Key and value are written as text where they are text, so that the file can be read and searched without a program. */
-    void revision(Receipt whole, Snapshot state, Checkpoint head) throws IOException {
+    private void revision(Receipt whole, Snapshot state, Checkpoint head) throws IOException {
         Receipt receipt = rights.values() ? whole : whole.withheld();
         byte[] value = receipt.value();
         byte[] salt = receipt.salt();
@@ -216,8 +314,8 @@ public final class EvidenceWriter {
         }
     }
 
-    /** The root may be written after the head. So each page comes with the proof that its checkpoint continues the head. */
-    void state(StateQuestion first, Checkpoint head) throws IOException {
+    /** Makes the pages of a proof of state. {@link #end} adds them, each with the proof that links it to the head. */
+    void proveState(StateQuestion first) throws IOException {
         for (StateQuestion question = first; question != null; ) {
             StateProof page = db.provedTables().prove(question, ProvedTables.LIMIT_MAX);
             Checkpoint own = checkpointOf(page.receipt());
@@ -227,11 +325,15 @@ public final class EvidenceWriter {
                 confirmations.put(own, confirmed);
             }
             byte[] next = page.next();
-            lines.add(
-                    new StateProof(db.receipt(page.receipt().sequence(), confirmed), next, page.runs(), page.entries())
-                            .withheld()
-                            .toJson());
-            lines.add(new GrowthProof(db.consistency(head.treeSize(), confirmed.treeSize()), null).toJson());
+            String json = new StateProof(
+                            db.receipt(page.receipt().sequence(), confirmed), next, page.runs(), page.entries())
+                    .withheld()
+                    .toJson();
+            stateBytes += json.length();
+            if (stateBytes > bytesMax) {
+                throw EvidenceLineBuffer.tooLarge();
+            }
+            states.add(new StatePage(json, confirmed.treeSize()));
             question = next == null ? null : question.from(next);
         }
     }
@@ -263,7 +365,7 @@ public final class EvidenceWriter {
         });
     }
 
-    static void hashes(JsonGenerator json, String field, List<Hash> path) throws IOException {
+    private static void hashes(JsonGenerator json, String field, List<Hash> path) throws IOException {
         json.writeArrayFieldStart(field);
         for (Hash hash : path) {
             json.writeString(base64(hash.toBytes()));
@@ -282,7 +384,7 @@ public final class EvidenceWriter {
         json.writeEndArray();
     }
 
-    static String base64(byte[] bytes) {
+    private static String base64(byte[] bytes) {
         return Base64.getEncoder().encodeToString(bytes);
     }
 }

@@ -286,7 +286,7 @@ class EvidenceTest {
         cases.put(file.replace("<main>", block.replace("\"evidence\" ", "'evidence' ") + "</script><main>"), 1);
         cases.put(file(proved + proved), 1);
         cases.put(file.substring(0, file.indexOf("{\"seal\"")), 3);
-        cases.put(file(proved.replace("{\"evidence\":1", "{\"evidence\":4")), 3);
+        cases.put(file(proved.replace("{\"evidence\":1", "{\"evidence\":5")), 3);
         return cases;
     }
 

@@ -319,6 +319,26 @@ public final class CheckpointVerifier {
         return count(signed(checkpoint), key -> !isTooLate(key, checkpoint));
     }
 
+    /**
+     * As {@link #countSigners}, for a statement that only the signatures vouch for.
+     *
+     * @hidden
+     */
+    @Internal
+    public int countSignersWithoutStolenKeys(Checkpoint checkpoint) throws ProofException {
+        return count(signed(checkpoint), key -> !isTooLate(key, checkpoint) && !isStolen(key));
+    }
+
+    /**
+     * Where the key list ends a key; null if the key is current.
+     *
+     * @hidden
+     */
+    @Internal
+    public @Nullable KeyEnd endOf(VerifierKey key) {
+        return ends.get(key);
+    }
+
     private List<VerifierKey> signed(Checkpoint checkpoint) throws ProofException {
         List<VerifierKey> keys = valid.get(checkpoint);
         if (keys != null) {

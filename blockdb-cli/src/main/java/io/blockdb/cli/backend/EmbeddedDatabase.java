@@ -35,6 +35,7 @@ import io.blockdb.service.KeyChange;
 import io.blockdb.service.LocalProofs;
 import io.blockdb.service.LocalStore;
 import io.blockdb.service.Maintenance;
+import io.blockdb.service.ReadPoint;
 import io.blockdb.service.Replica;
 import io.blockdb.service.Store;
 import io.blockdb.service.StoreException;
@@ -223,35 +224,41 @@ public final class EmbeddedDatabase implements Database, Maintenance, Replica {
     }
 
     /** An evidence file, with what a server's anchors have left in the data directory. */
-    public byte[] evidence(Path directory, EvidenceSelection selection, boolean complete) throws IOException {
+    public byte[] evidence(Path directory, EvidenceSelection selection, boolean complete, boolean withBreaks)
+            throws IOException {
         prepareEvidence(selection.table(), complete);
-        Checkpoint head = db.checkpoint();
         EvidencePage page = EvidencePage.current();
-        byte[] part = new EvidenceWriter(
-                        this,
-                        EvidenceWriter.Cosigners.NONE,
-                        selection,
-                        EvidenceRights.EVERYTHING,
-                        EvidenceWriter.BYTES_MAX)
-                .write(
-                        head,
-                        AnchorFiles.of(directory, head.origin().ledgerId()).newest(),
+        List<AnchoredCheckpoint> anchors = anchors(directory);
+        long made = db.snapshot().timeMicros();
+        EvidenceWriter writer = new EvidenceWriter(
+                this, EvidenceWriter.Cosigners.NONE, selection, EvidenceRights.EVERYTHING, EvidenceWriter.BYTES_MAX);
+        byte[] part = withBreaks
+                ? writer.write(
+                        db::checkpoint,
+                        anchors,
                         page.hash(),
-                        db.snapshot().timeMicros(),
-                        complete);
+                        made,
+                        complete,
+                        new LocalStore(this).recording(selection.table(), null, ReadPoint.NOW))
+                : writer.write(db.checkpoint(), anchors, page.hash(), made, complete);
         return page.around(List.of(part));
     }
 
-    /** The evidence file that answers a question. */
-    public byte[] evidence(Path directory, EvidenceQuestion question, boolean complete) throws IOException {
+    /** The evidence file that answers a question. With breaks it has version 4. */
+    public byte[] evidence(Path directory, EvidenceQuestion question, boolean complete, boolean withBreaks)
+            throws IOException {
         prepareEvidence(question.table(), complete);
         AnswerRequest request = AnswerRequest.of(
                 store(), question, EvidenceRights.EVERYTHING, db.snapshot().timeMicros(), complete);
-        List<AnchoredCheckpoint> anchors =
-                AnchorFiles.of(directory, db.checkpoint().origin().ledgerId()).newest();
-        byte[] part = new AnswerWriter(this, EvidenceWriter.Cosigners.NONE, request, EvidenceWriter.BYTES_MAX)
-                .write(db::checkpoint, anchors);
+        AnswerWriter writer = new AnswerWriter(this, EvidenceWriter.Cosigners.NONE, request, EvidenceWriter.BYTES_MAX);
+        byte[] part = withBreaks
+                ? writer.write(db::checkpoint, anchors(directory), question.recording(new LocalStore(this)), true)
+                : writer.write(db::checkpoint, anchors(directory));
         return EvidencePage.current().around(List.of(part));
+    }
+
+    private List<AnchoredCheckpoint> anchors(Path directory) throws IOException {
+        return AnchorFiles.of(directory, db.checkpoint().origin().ledgerId()).newest();
     }
 
     private void prepareEvidence(TableName name, boolean complete) throws IOException {

@@ -431,7 +431,7 @@ public final class RestoreCommand extends SentenceCommand {
                                     ? "a key that the backup lists"
                                     : keys.unproved(report).isEmpty()
                                             ? "a key that you gave"
-                                            : "a retired key, which proves it only in part"));
+                                            : "a retired key, which leaves it open"));
         } else {
             out().line("  All values and hashes are correct");
         }

@@ -7,6 +7,7 @@ import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
+import io.blockdb.evidence.Claim;
 import io.blockdb.evidence.EvidenceQuestion;
 import io.blockdb.evidence.EvidenceSelection;
 import io.blockdb.proof.Checkpoint;
@@ -18,11 +19,14 @@ import io.blockdb.proof.ProofException;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.text.CountFormat;
 import io.blockdb.text.Encoding;
+import io.blockdb.text.Text;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -43,7 +47,7 @@ import picocli.CommandLine.TypeConversionException;
             "",
             "  receipt            --value, --digest-of, --checkpoint, --consistency, --witnesses, --stamp-ca",
             "  bundle             --witnesses, --stamp-ca",
-            "  evidence file      --checkpoint, --consistency, --witnesses, --stamp-ca",
+            "  evidence file      --require, --checkpoint, --consistency, --witnesses, --stamp-ca",
             "                     and its question, as for 'evidence': --from and --to are moments, --get is KEY",
             "  checkpoint         --witnesses, --stamp-ca",
             "  consistency proof  --checkpoint, or OLDER",
@@ -56,8 +60,11 @@ import picocli.CommandLine.TypeConversionException;
             "--table alone asks for all of its keys. Without a question, it prints one that the proof of state",
             "answers. A proof does not contain an absent key or the bounds of a range, so you must name those.",
             "",
-            "Exit code 0: the file is valid. 1: it is not valid, or answers another question. 3: it cannot be",
-            "read, so nothing was checked.",
+            "An evidence file gets four claims, each proved, signed or open. Filters without a table, a key or a",
+            "moment apply to the file's own table and period.",
+            "",
+            "Exit code 0: the file is valid. 1: it is not valid, answers another question, or fails --require.",
+            "3: it cannot be read, so nothing was checked.",
             "",
             "Examples:",
             "  blockdb-cli check invoice-17.json --key blockdb.vkey",
@@ -100,8 +107,17 @@ public final class CheckCommand extends RecordsCommand {
     @Option(
             names = "--checkpoint",
             paramLabel = "FILE",
-            description = "A checkpoint that you kept. With OLDER: the newer checkpoint, if the proof lacks it.")
-    private @Nullable String checkpoint;
+            description =
+                    "A checkpoint that you kept; for an evidence file, one for each shard. With OLDER: the newer checkpoint, if the proof lacks it.")
+    private List<String> checkpoints = List.of();
+
+    @Option(
+            names = "--require",
+            paramLabel = "CLAIM",
+            split = ",",
+            description =
+                    "End with 1 unless these claims of an evidence file have their best word: genuine, complete, recorded, not-rewritten.")
+    private List<String> required = List.of();
 
     @Option(
             names = "--consistency",
@@ -119,10 +135,16 @@ public final class CheckCommand extends RecordsCommand {
             List<GrowthProof> proofs = proofs();
             return switch (kind) {
                 case RECEIPT, BUNDLE ->
-                    delegate(new CheckReceiptCommand(file, keys, demanded, value, document.read(), kept(proofs)))
+                    delegate(new CheckReceiptCommand(
+                                    file,
+                                    keys,
+                                    demanded,
+                                    value,
+                                    document.read(),
+                                    kept(proofs).stream().findFirst().orElse(null)))
                             .check(input, proofs);
                 case EVIDENCE ->
-                    delegate(new CheckEvidenceCommand(file, keys, demanded, kept(proofs), question()))
+                    delegate(new CheckEvidenceCommand(file, keys, demanded, kept(proofs), question(), required()))
                             .check(input, proofs);
                 case EXPORT -> delegate(new CheckExportCommand(file, keys)).check(input, proofs);
                 case STATE ->
@@ -134,11 +156,16 @@ public final class CheckCommand extends RecordsCommand {
         }
     }
 
-    /** The question that an evidence file must answer; null if the command line asks none. */
-    private @Nullable EvidenceQuestion question() {
-        if (!table.given() && !filters.given() && !asked.namesKeys() && text("--at") == null) {
-            return null;
+    /** Gives the question that an evidence file must answer, from the one that it has. Null if the command line asks none. */
+    private @Nullable UnaryOperator<EvidenceQuestion> question() {
+        if (!table.given() && !asked.namesKeys() && text("--at") == null) {
+            return filters.given() ? filters::appliedTo : null;
         }
+        EvidenceQuestion whole = wholeQuestion();
+        return answered -> whole;
+    }
+
+    private EvidenceQuestion wholeQuestion() {
         String key = text("--get");
         String prefix = text("--prefix");
         if (key != null && prefix != null) {
@@ -175,7 +202,7 @@ public final class CheckCommand extends RecordsCommand {
     }
 
     private List<GrowthProof> proofs() throws IOException {
-        if (!consistency.isEmpty() && checkpoint == null && !keys.isList()) {
+        if (!consistency.isEmpty() && checkpoints.isEmpty() && !keys.isList()) {
             throw new UsageException(
                     "--consistency needs --checkpoint, the checkpoint that you kept, or a key list as --key");
         }
@@ -188,15 +215,33 @@ public final class CheckCommand extends RecordsCommand {
         return proofs;
     }
 
-    private @Nullable KeptCheckpoint kept(List<GrowthProof> proofs) throws IOException {
-        return checkpoint == null
-                ? null
-                : new KeptCheckpoint(checkpoint, ProofFile.checkpoint(session(), checkpoint), proofs);
+    private List<KeptCheckpoint> kept(List<GrowthProof> proofs) throws IOException {
+        List<KeptCheckpoint> kept = new ArrayList<>();
+        for (String name : checkpoints) {
+            kept.add(new KeptCheckpoint(name, ProofFile.checkpoint(session(), name), proofs));
+        }
+        return kept;
+    }
+
+    private List<Claim> required() {
+        return required.stream().map(CheckCommand::claim).distinct().toList();
+    }
+
+    private static Claim claim(String name) {
+        try {
+            return Claim.valueOf(name.replace('-', '_').toUpperCase(Locale.ROOT));
+        } catch (IllegalArgumentException e) {
+            throw new UsageException("--require takes genuine, complete, recorded and not-rewritten, not '"
+                    + Text.printable(name) + "'");
+        }
     }
 
     private void refuseOtherOptions(ProofKind kind, String name) {
         if (files.size() > 1 && kind != ProofKind.CONSISTENCY) {
             throw new UsageException(name + " is " + kind + ": check one file at a time");
+        }
+        if (checkpoints.size() > 1 && kind != ProofKind.EVIDENCE) {
+            throw new UsageException(name + " is " + kind + ": give --checkpoint only once");
         }
         for (OptionSpec option : spec().commandLine().getParseResult().matchedOptions()) {
             boolean endsKey = option.longestName().equals("--consistency") && keys.isList();
@@ -208,6 +253,7 @@ public final class CheckCommand extends RecordsCommand {
     }
 
     private int checkConsistency(String file, ProofInput input, List<GrowthProof> proofs) throws IOException {
+        String checkpoint = checkpoints.isEmpty() ? null : checkpoints.get(0);
         String older = files.size() > 1 ? files.get(0) : checkpoint;
         if (older == null) {
             ConsistencyProof claim = CheckConsistencyCommand.parse(input).proof();

@@ -1,14 +1,17 @@
 package io.blockdb.cli.check;
 
+import io.blockdb.base.LedgerId;
 import io.blockdb.cli.options.RecordsCommand;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
 import io.blockdb.evidence.Answer;
+import io.blockdb.evidence.Claim;
 import io.blockdb.evidence.Evidence;
 import io.blockdb.evidence.EvidenceChecker;
 import io.blockdb.evidence.EvidencePage;
 import io.blockdb.evidence.EvidenceQuestion;
+import io.blockdb.evidence.Verdict;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.Demands;
 import io.blockdb.proof.Endorsement;
@@ -19,8 +22,11 @@ import io.blockdb.text.Text;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
-import java.util.stream.Stream;
+import java.util.Map;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -34,7 +40,7 @@ import picocli.CommandLine.Parameters;
         footer = {
             "",
             "A file can lie about its own check. This command runs nothing of the file, and prints the checked",
-            "records itself. It also says whether the page around the data is the one that this release writes.",
+            "records itself. It also says whether the page around the data is that of a release.",
             "Exit code 0: the file is valid. Exit code 1: its data or its page was changed, or others have signed",
             "it. Exit code 3: it cannot be read. With a cluster or shards, --key needs all that 'key' prints.",
             "",
@@ -52,8 +58,9 @@ public final class CheckEvidenceCommand extends RecordsCommand {
     @Mixin
     private EndorsementPolicyOptions demanded;
 
-    private @Nullable KeptCheckpoint kept;
-    private @Nullable EvidenceQuestion asked;
+    private List<KeptCheckpoint> kept = List.of();
+    private List<Claim> required = List.of();
+    private @Nullable UnaryOperator<EvidenceQuestion> asked;
 
     public CheckEvidenceCommand() {}
 
@@ -61,13 +68,15 @@ public final class CheckEvidenceCommand extends RecordsCommand {
             String file,
             TrustedKeys keys,
             EndorsementPolicyOptions demanded,
-            @Nullable KeptCheckpoint kept,
-            @Nullable EvidenceQuestion asked) {
+            List<KeptCheckpoint> kept,
+            @Nullable UnaryOperator<EvidenceQuestion> asked,
+            List<Claim> required) {
         this.file = file;
         this.keys = keys;
         this.demanded = demanded;
         this.kept = kept;
         this.asked = asked;
+        this.required = required;
     }
 
     @Override
@@ -88,19 +97,23 @@ public final class CheckEvidenceCommand extends RecordsCommand {
         Demands demands = demanded.demands(session());
         EvidencePage.ParsedPage opened;
         Evidence evidence;
-        List<String> history;
-        List<Endorsement> endorsements = new ArrayList<>();
+        List<String> compared = new ArrayList<>();
+        Map<LedgerId, Long> covered = new HashMap<>();
         try {
             opened = input.evidence();
-            evidence = EvidenceChecker.check(opened.data(), retired.keyring());
+            evidence = EvidenceChecker.check(opened.data(), retired.keyring(), retired);
             for (Evidence.Part part :
                     demands.witnessed() || demands.stamped() ? evidence.parts() : List.<Evidence.Part>of()) {
-                endorsements.add(endorsement(part, demands));
+                Checkpoint anchored = endorsed(part, demands);
+                compared.addAll(EndorsementPolicyOptions.lines(demands.verify(anchored)));
+                // A time stamp alone would be given to a fork too.
+                covered.put(anchored.origin().ledgerId(), demands.witnessed() ? anchored.treeSize() : 0);
             }
-            history = kept == null
-                    ? List.of(
-                            "Not proved: that the past was not rewritten. For that, give 'check' a --checkpoint that you kept.")
-                    : kept.compare(file, heads(evidence), retired.keyring());
+            for (KeptCheckpoint each : kept) {
+                compared.add(each.compare(file, heads(evidence), retired.keyring()));
+                covered.merge(
+                        each.checkpoint().origin().ledgerId(), each.checkpoint().treeSize(), Math::max);
+            }
             retired.noteOlderKeys(heads(evidence));
         } catch (MalformedException e) {
             throw ProofFile.unreadable(file, "an evidence file", e);
@@ -113,7 +126,9 @@ public final class CheckEvidenceCommand extends RecordsCommand {
             return ExitCode.NO;
         }
         EvidenceRows rows = new EvidenceRows(evidence);
-        rows.unproved().forEach(out()::alsoUnproved);
+        Verdict verdict = Verdict.of(evidence, covered);
+        verdict.unproved().forEach(out()::alsoUnproved);
+        out().claims(verdict.claimsJson());
         if (!evidence.revisions().isEmpty() || format != OutputFormat.TABLE) {
             try (Rows table = Rows.of(format, session(), rows.columns())) {
                 rows.addTo(table);
@@ -128,50 +143,59 @@ public final class CheckEvidenceCommand extends RecordsCommand {
             messages().line("  do not believe what it shows in a browser or on paper.");
             return ExitCode.NO;
         }
-        boolean ours = opened.page().equals(EvidencePage.current().hash());
-        List<String> lines = new ArrayList<>(rows.details());
-        lines.add(ours ? "Page:      the one that this release writes" : "Page:      not checked");
-        endorsements.forEach(found -> lines.addAll(EndorsementPolicyOptions.lines(found)));
-        lines.addAll(history);
-        Stream.ofNullable(evidence.answer())
-                .flatMap(answer -> answer.notProved().stream())
-                .forEach(text -> lines.add("Not proved: " + text));
-        if (evidence.parts().stream().anyMatch(part -> !part.names().isEmpty())) {
-            lines.add("Not proved: the names of the authors. Their ids are verified, and --output csv has them.");
-        }
-        lines.add("Not proved: what was written after the file was made.");
-        boolean whole = out().unproved().isEmpty();
-        String verdict =
-                (retired.areProved() ? "The evidence is valid" : retired.doubt() + "\n  The file agrees with it")
-                        + rows.exception() + ": " + rows.contents() + "\n  "
-                        + String.join("\n  ", lines);
-        if (format == OutputFormat.TABLE) {
-            out().line((whole ? session().style().good("✓") + " " : "") + verdict);
-            out().flush();
-        } else {
-            messages().line((whole ? messages().style().good("✓") + " " : "") + verdict);
-        }
-        if (!ours) {
-            messages()
-                    .warning(
-                            "the page around the data is not the one that this release writes. Another release may"
-                                    + " have made it, or somebody with the ledger's key: believe only the records that are printed here");
-        }
-        return ExitCode.DONE;
+        print(verdict, rows, EvidencePage.isKnown(opened.page()), compared);
+        return meetsRequirements(verdict) ? ExitCode.DONE : ExitCode.NO;
     }
 
-    private boolean answers(@Nullable Answer answer, EvidenceQuestion question) {
+    private void print(Verdict verdict, EvidenceRows rows, boolean knownPage, List<String> compared)
+            throws IOException {
+        List<String> lines = new ArrayList<>(rows.details());
+        lines.add(knownPage ? "Page:      that of a release of BlockDB" : "Page:      not checked");
+        lines.addAll(compared);
+        if (rows.evidence().unlinked()) {
+            lines.add(RetiredKeys.advice() + ".");
+        }
+        lines.add(Verdict.LIMITS);
+        String details = "\n\n  " + String.join("\n  ", lines);
+        if (format() == OutputFormat.TABLE) {
+            out().line(EvidenceRows.text(verdict, session().style()) + details);
+            out().flush();
+        } else {
+            messages().line(EvidenceRows.text(verdict, messages().style()) + details);
+        }
+        if (!knownPage) {
+            messages()
+                    .warning(
+                            "this release does not know the page around the data. A later release may"
+                                    + " have made it, or somebody with the ledger's key: believe only the records that are printed here");
+        }
+    }
+
+    private boolean meetsRequirements(Verdict verdict) {
+        List<Claim> failed = required.stream()
+                .filter(claim -> verdict.word(claim) != claim.best())
+                .toList();
+        for (Claim claim : failed) {
+            messages()
+                    .line(messages().style().bad("✗") + " --require: " + claim.title() + " must be " + claim.best()
+                            + ", but is " + verdict.word(claim));
+        }
+        return failed.isEmpty();
+    }
+
+    private boolean answers(@Nullable Answer answer, UnaryOperator<EvidenceQuestion> expected) {
         if (answer == null) {
             // All other options of an evidence file apply to a receipt too.
             String option = spec().commandLine().getParseResult().matchedOptions().stream()
                     .map(OptionSpec::longestName)
-                    .filter(ProofKind.RECEIPT::refuses)
+                    .filter(name -> ProofKind.RECEIPT.refuses(name) && !name.equals("--require"))
                     .findFirst()
                     .orElse("a question");
             throw new UsageException(
                     option + " does not apply to " + file
                             + ", which is an evidence file with whole histories. Check it without a question, and read which records it has");
         }
+        EvidenceQuestion question = expected.apply(answer.question());
         boolean same = answer.question().selectsAs(question);
         if (!same) {
             messages().line(messages().style().bad("✗") + " The evidence file answers another question");
@@ -186,27 +210,30 @@ public final class CheckEvidenceCommand extends RecordsCommand {
         return evidence.parts().stream().map(part -> part.beginning().head()).toList();
     }
 
-    /** An anchored checkpoint must cover all that the part shows, and meet the demands. */
-    private static Endorsement endorsement(Evidence.Part part, Demands demands) throws ProofException {
+    /** The largest anchored checkpoint that meets the demands. It must cover all that the part shows. */
+    private static Checkpoint endorsed(Evidence.Part part, Demands demands) throws ProofException {
         long newest = part.revisions().stream()
                 .mapToLong(each -> (each.erasure() == null ? each.entry() : each.erasure()).height())
                 .max()
                 .orElse(0);
         // An answer also says that there was no other write. An anchor from before its second root does not vouch for
-        // that.
+        // that. Totals are usually younger than every anchor, so they only leave the last claim open.
         Answer.Period period = part.period();
         if (period != null) {
-            newest = Math.max(
-                    newest,
-                    period.roots() == null ? period.start() - 1 : period.roots().height());
+            newest = Math.max(newest, Math.max(period.start() - 1, period.rootHeight()));
         }
         ProofException problem = new ProofException(
                 ProofException.Step.CHECKPOINT,
                 "no anchor in the file covers block " + newest + ": make the file again after anchors.interval");
-        for (Evidence.Anchor anchor : part.anchors()) {
+        List<Checkpoint> largestFirst = part.anchors().stream()
+                .map(Evidence.Anchor::checkpoint)
+                .sorted(Comparator.comparingLong(Checkpoint::treeSize).reversed())
+                .toList();
+        for (Checkpoint anchored : largestFirst) {
             try {
-                if (anchor.checkpoint().treeSize() > newest) {
-                    return demands.verify(anchor.checkpoint());
+                if (anchored.treeSize() > newest) {
+                    Endorsement unused = demands.verify(anchored);
+                    return anchored;
                 }
             } catch (ProofException e) {
                 problem = e;

@@ -153,7 +153,8 @@ public final class CheckReceiptCommand extends SentenceCommand {
             ProvedEntry proved = ReceiptVerifier.verify(withValue(receipt, value), trusted);
             compareFile(proved);
             Endorsement endorsement = demands.verify(proved.checkpoint());
-            List<String> history = kept == null ? List.of() : kept.compare(file, List.of(proved.checkpoint()), keyring);
+            List<String> history =
+                    kept == null ? List.of() : List.of(kept.compare(file, List.of(proved.checkpoint()), keyring));
             String note = remembered == null ? null : compare(remembered, proved.checkpoint(), trusted);
             print(proved, retired, endorsement, history, format, note);
             retired.noteOlderKeys(List.of(proved.checkpoint()));

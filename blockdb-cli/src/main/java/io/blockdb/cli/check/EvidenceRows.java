@@ -3,14 +3,15 @@ package io.blockdb.cli.check;
 import io.blockdb.base.Author;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.Rows;
+import io.blockdb.cli.output.Style;
 import io.blockdb.cli.output.TableRows;
 import io.blockdb.db.DiffTotals;
-import io.blockdb.db.RecordChange;
 import io.blockdb.evidence.Answer;
 import io.blockdb.evidence.AnswerRow;
 import io.blockdb.evidence.Evidence;
 import io.blockdb.evidence.EvidenceQuestion;
 import io.blockdb.evidence.EvidenceSelection;
+import io.blockdb.evidence.Verdict;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.ProvedEntry;
 import io.blockdb.text.CountFormat;
@@ -23,7 +24,6 @@ import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -105,26 +105,11 @@ public record EvidenceRows(Evidence evidence) {
         rows.add(Arrays.copyOf(cells, columns().size()));
     }
 
-    /** How many values are missing without an erasure. */
-    private long withheld() {
-        return evidence.revisions().stream()
-                .filter(Evidence.Revision::isWithheld)
-                .count();
-    }
-
-    /** What the file leaves open, in the words of the JSON. */
-    List<String> unproved() {
-        List<String> words = new ArrayList<>(evidence.complete() ? List.of() : List.of("complete"));
-        if (withheld() > 0) {
-            words.add("withheld");
-        }
-        return words;
-    }
-
-    /** What must follow the word "valid"; empty if nothing. */
-    String exception() {
-        String withholds = withheld() == 0 ? "" : ", but withholds " + CountFormat.format(withheld(), "value");
-        return withholds + (evidence.complete() ? "" : (withholds.isEmpty() ? ", but" : " and") + " may lack entries");
+    /** The headline and the four claims. */
+    public static String text(Verdict verdict, Style style) {
+        String headline = Text.printable(verdict.headline());
+        return (verdict.mark() == Verdict.Mark.TICK ? style.good("✓") + headline.substring(1) : headline) + "\n"
+                + String.join("\n", verdict.lines());
     }
 
     public long records() {
@@ -150,26 +135,17 @@ public record EvidenceRows(Evidence evidence) {
     private List<String> describe(Answer answer) throws IOException {
         List<AnswerRow> rows = AnswerRow.of(answer);
         List<String> lines = new ArrayList<>(List.of("Question:  " + QuestionOptions.written(answer.question())));
-        if (hasPeriod()) {
-            DiffTotals totals = AnswerRow.totals(rows, "");
-            String counts = Stream.of(RecordChange.Kind.values())
-                    .filter(kind -> totals.count(kind) > 0)
-                    .map(kind -> CountFormat.format(totals.count(kind)) + " " + kind)
-                    .collect(Collectors.joining(", "));
-            String none = answer.question().filters().isEmpty() ? "no change" : "no matching change";
-            lines.add("Answer:    " + (rows.isEmpty() ? none : counts) + " after block "
-                    + answer.cut(Answer.Period::start) + ", up to block " + answer.cut(Answer.Period::end));
-        } else {
-            lines.add("Answer:    " + CountFormat.format(rows.size(), "record") + " after block "
-                    + answer.cut(Answer.Period::end));
-        }
+        lines.add("Blocks:    " + (hasPeriod() ? "after " + answer.cut(Answer.Period::start) + ", " : "") + "up to "
+                + answer.cut(Answer.Period::end));
         try {
             DiffTotals totals = AnswerRow.totals(rows, answer.question().sum());
             totals.sums().forEach(sum -> lines.add("Sum:       " + describe(sum, totals.currencies())));
         } catch (IllegalArgumentException e) {
             lines.add("Sum:       not computed: " + Text.printable(String.valueOf(e.getMessage())));
         }
-        lines.add("Selection: " + answer.sentence());
+        if (answer.question().parameters().containsKey("where")) {
+            lines.add("Condition: it skips erased values, and values of other types");
+        }
         return lines;
     }
 
@@ -189,22 +165,14 @@ public record EvidenceRows(Evidence evidence) {
                 + (currencies.size() > 1 ? "; it may mix the currencies " + String.join(", ", currencies) : ""));
     }
 
-    /** What is proved and what is not, and by whom. */
+    /** What the file is about, and who has signed it. */
     public List<String> details() throws IOException {
         List<String> lines = new ArrayList<>();
         Answer answer = evidence.answer();
         if (answer != null) {
             lines.addAll(describe(answer));
         } else {
-            lines.add(
-                    evidence.complete()
-                            ? "Complete:  proved. No record and no entry is missing"
-                            : "Complete:  NOT proved, because the file has no such proof. Only the seal says so");
-        }
-        if (!evidence.parts().get(0).beginning().values()) {
-            lines.add("Values:    withheld. The seal says that the maker of the file may only audit");
-        } else if (withheld() > 0) {
-            lines.add("Values:    " + CountFormat.format(withheld()) + " withheld. The file proves no erasure of them");
+            lines.add("Records:   " + contents());
         }
         for (Evidence.Part part : evidence.parts()) {
             Checkpoint head = part.beginning().head();

@@ -8,7 +8,6 @@ import io.blockdb.proof.ProofException;
 import io.blockdb.text.CountFormat;
 import io.blockdb.text.Text;
 import io.blockdb.text.UsageException;
-import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -19,12 +18,12 @@ import java.util.List;
  */
 record KeptCheckpoint(String name, Checkpoint checkpoint, List<GrowthProof> proofs) {
     /**
-     * Checks that a file belongs to the same history, and returns the lines for its verdict.
+     * Checks that a file belongs to the same history, and returns the line that says so.
      *
      * @param heads the file's verified checkpoints, one for each ledger
      * @throws UsageException if the consistency proof is missing, or is one between other sizes
      */
-    List<String> compare(String file, List<Checkpoint> heads, Keyring keyring) throws ProofException {
+    String compare(String file, List<Checkpoint> heads, Keyring keyring) throws ProofException {
         Checkpoint head = heads.stream()
                 .filter(each -> each.origin().equals(checkpoint.origin()))
                 .findFirst()
@@ -45,15 +44,9 @@ record KeptCheckpoint(String name, Checkpoint checkpoint, List<GrowthProof> proo
         } catch (ProofException e) {
             throw new ProofException(e.step(), "the comparison with " + name + " failed: " + e.reason());
         }
-        List<String> lines = new ArrayList<>();
-        lines.add("History:   agrees with " + Text.printable(name) + " up to block "
+        return "History:   agrees with " + Text.printable(name) + " up to block "
                 + CountFormat.format(Math.min(head.treeSize(), checkpoint.treeSize()) - 1)
-                + (head.treeSize() < checkpoint.treeSize() ? ". The file is older than that checkpoint" : ""));
-        heads.stream()
-                .filter(other -> !other.origin().equals(head.origin()))
-                .forEach(other -> lines.add(
-                        "Not proved: that " + other.origin() + " was not rewritten. Check again with its checkpoint."));
-        return lines;
+                + (head.treeSize() < checkpoint.treeSize() ? ". The file is older than that checkpoint" : "");
     }
 
     private void verifyGrowth(String file, Checkpoint head) throws ProofException {

@@ -11,6 +11,7 @@ public enum ProofKind {
     EVIDENCE(
             "an evidence file",
             "<",
+            "--require",
             "--checkpoint",
             "--consistency",
             "--witnesses",

@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -89,6 +90,20 @@ public final class QuestionOptions {
         } catch (IllegalArgumentException e) {
             throw new UsageException(String.valueOf(e.getMessage()));
         }
+    }
+
+    /** The question with these filters about the table and the period of another. */
+    EvidenceQuestion appliedTo(EvidenceQuestion other) {
+        EvidenceQuestion own = question(other.wholeTable(), null, null, null, Map.of());
+        boolean fits = list == null
+                ? own.filters().stream()
+                        .allMatch(filter -> EvidenceQuestion.PARAMETERS
+                                .getOrDefault(filter.name(), Set.of())
+                                .contains(other.kind()))
+                : own.kind() == other.kind();
+        return fits
+                ? new EvidenceQuestion(other.table(), other.kind(), other.from(), other.to(), own.filters(), "", "")
+                : own;
     }
 
     private EvidenceQuestion.Kind kind(boolean hasPeriod) {

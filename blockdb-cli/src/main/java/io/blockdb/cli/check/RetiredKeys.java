@@ -80,19 +80,19 @@ final class RetiredKeys implements RetiredKeyPolicy {
 
     /** The lines that replace the tick. */
     String doubt() {
-        List<String> lines = new ArrayList<>(List.of("Proved only in part: this rests on the word of a retired key"));
+        List<String> lines = new ArrayList<>(List.of("Open: this rests on the word of a retired key"));
         reasons.forEach(
                 reason -> lines.add("  Not proved: that it was signed before the key ended. The " + reason + "."));
         if (lacksProof) {
             lines.add("  " + advice() + ".");
-            lines.add("  For evidence or a proof of state, that proves only the entries. Only a new file proves all.");
+            lines.add("  For a proof of state, that proves only the entries. Only a new file proves all.");
         } else {
             lines.add("  Ask the owner for a new file, which a current key signs.");
         }
         return String.join("\n", lines);
     }
 
-    private static String advice() {
+    static String advice() {
         return "Ask the owner for the output of 'blockdb-cli prove-consistency --from FILE --to KEY_LIST', and give it"
                 + " to 'check' with --consistency";
     }

@@ -67,6 +67,10 @@ final class JsonRows implements Rows {
             write(generator, out.unproved(), text);
             saidUnproved = true;
         }
+        if (out.claims() != null) {
+            generator.writeFieldName("claims");
+            generator.writeRawValue(out.claims());
+        }
         generator.writeEndObject();
         generator.flush();
         if (shape == Shape.LINES) {
@@ -109,7 +113,7 @@ final class JsonRows implements Rows {
 
     @Override
     public void close() throws IOException {
-        if (!out.unproved().isEmpty() && !saidUnproved) {
+        if ((!out.unproved().isEmpty() && !saidUnproved) || (out.claims() != null && count == 0)) {
             add(); // The list is empty, or its verdict came after its last record.
         }
         if (shape == Shape.ARRAY) {

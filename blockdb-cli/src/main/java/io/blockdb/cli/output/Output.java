@@ -5,6 +5,7 @@ import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Standard output: results and nothing else, in UTF-8, buffered until {@link #flush}. Unlike a {@code PrintStream}, it
@@ -20,6 +21,7 @@ public final class Output extends OutputStream {
     private final byte[] buffer = new byte[BUFFER_SIZE];
     private int buffered;
     private List<String> unproved = List.of();
+    private @Nullable String claims;
 
     /** @param cancellation checked before every write, so that Ctrl-C also ends a long result */
     public Output(OutputStream target, Cancellation cancellation) {
@@ -39,6 +41,16 @@ public final class Output extends OutputStream {
 
     public List<String> unproved() {
         return unproved;
+    }
+
+    /** Sets the JSON of the field {@code claims} for the running command; null for none. */
+    public void claims(@Nullable String json) {
+        claims = json;
+    }
+
+    @Nullable
+    String claims() {
+        return claims;
     }
 
     /** Writes a text and ends the line. */

@@ -15,20 +15,23 @@ import io.blockdb.cli.options.TableOption;
 import io.blockdb.cli.options.UnknownTable;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.client.AsOf;
+import io.blockdb.client.wire.ApiCall;
 import io.blockdb.client.wire.ApiProblem;
 import io.blockdb.client.wire.CallException;
 import io.blockdb.client.wire.ProofCalls;
 import io.blockdb.evidence.Answer;
+import io.blockdb.evidence.AnswerRow;
+import io.blockdb.evidence.Coverage;
 import io.blockdb.evidence.Evidence;
 import io.blockdb.evidence.EvidenceChecker;
 import io.blockdb.evidence.EvidencePage;
 import io.blockdb.evidence.EvidenceQuestion;
 import io.blockdb.evidence.EvidenceSelection;
 import io.blockdb.evidence.RevealedKey;
+import io.blockdb.evidence.Verdict;
 import io.blockdb.io.AtomicOutputFile;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.ProofException;
-import io.blockdb.service.Cut;
 import io.blockdb.service.NoSuchMomentException;
 import io.blockdb.text.CountFormat;
 import io.blockdb.text.Encoding;
@@ -41,6 +44,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -60,7 +64,7 @@ import picocli.CommandLine.Parameters;
             "",
             "With a period or a filter, the file records the question and has only its answer. The question is",
             "'diff' with --from or --to, 'log' with --reference or --key-contains, and otherwise 'find'. The",
-            "output says whether the selection is proved, counted by the signers, or the server's word.",
+            "output has the verdict that 'check' will give. For its proof, a question may add totals to the ledger.",
             "With only a KEY, a --prefix or a --table, the file has whole histories.",
             "",
             "The proofs of a proved table show the keys of some other records, and the command lists them.",
@@ -123,8 +127,9 @@ public final class EvidenceCommand extends BaseCommand {
 
     @Option(
             names = "--format",
-            paramLabel = "2",
-            description = "For checkers of release 0.3.0: cover a period by the whole histories of a prefix.")
+            paramLabel = "VERSION",
+            description =
+                    "For older checkers: 3 for release 0.4.0; 2 for 0.3.0, which covers a period by whole histories.")
     private @Nullable Integer format;
 
     @Option(
@@ -145,13 +150,17 @@ public final class EvidenceCommand extends BaseCommand {
         ReceiptFile.check("--output", file);
         boolean needsQuestion =
                 filters.given() || at != null || !sum.isEmpty() || !groupBy.isEmpty() || (allowEmpty && period.given());
-        if (format != null && (format != 2 || needsQuestion)) {
+        boolean onlyHistories = format != null && format == 2;
+        if (onlyHistories && needsQuestion) {
             throw new UsageException(
-                    "--format takes only 2, and such a file has only a KEY or --prefix, --from and --to: leave out --format");
+                    "a file of --format 2 has only a KEY or --prefix, --from and --to: leave out --format");
+        }
+        if (format != null && format != 2 && format != 3) {
+            throw new UsageException("--format takes 2 or 3, not " + format + ": for the newest, leave out --format");
         }
         AsOf start = period.start(messages());
         // A period that begins now is empty, which needs no question.
-        if (needsQuestion || (format == null && period.given() && !AsOf.NOW.equals(start))) {
+        if (needsQuestion || (!onlyHistories && period.given() && !AsOf.NOW.equals(start))) {
             try {
                 return writeAnswer(filters.question(
                         asked,
@@ -185,38 +194,41 @@ public final class EvidenceCommand extends BaseCommand {
         byte[] bytes = source.signing(db -> {
             if (db instanceof RemoteDatabase server) {
                 // Only the server can tell a missing table from a missing role.
-                return PendingCount.repeat(() -> server.execute(
-                        ProofCalls.evidence(question.table(), parameters(question), !withoutCompleteness)));
+                return PendingCount.repeat(() -> fetch(
+                        server,
+                        withBreaks -> ProofCalls.evidence(
+                                question.table(), parameters(question), !withoutCompleteness, withBreaks)));
             }
             UnknownTable.refuse(db, question.table());
-            return PendingCount.repeat(() ->
-                    embedded(db).evidence(Objects.requireNonNull(source.directory()), question, !withoutCompleteness));
+            return PendingCount.repeat(() -> embedded(db)
+                    .evidence(
+                            Objects.requireNonNull(source.directory()),
+                            question,
+                            !withoutCompleteness,
+                            format == null));
         });
         Evidence evidence = checked(bytes, question.wholeTable(), question);
-        if (evidence.revisions().isEmpty() && !allowEmpty) {
+        if (!allowEmpty
+                && AnswerRow.of(Objects.requireNonNull(evidence.answer())).isEmpty()) {
             messages()
                     .note("the answer has no record, so no file was written. For evidence of that, add --allow-empty");
             return ExitCode.NO;
         }
         save(bytes, evidence);
-        Answer answer = Objects.requireNonNull(evidence.answer());
-        if (answer.verdict() == Answer.Verdict.COUNTED) {
-            messages().note(wayToProof(answer));
-        }
         return ExitCode.DONE;
     }
 
-    private static String wayToProof(Answer counted) {
-        if (counted.periods().stream().allMatch(each -> each.writes() == 0)) {
-            return "a table without writes gets no new root. For a proof, end the period with --to, and give the table a later root, as docs/audit.md says";
+    /** @param calls takes whether to ask for version 4, which a server of release 0.4.0 refuses */
+    private byte[] fetch(RemoteDatabase server, Function<Boolean, ApiCall<byte[]>> calls) throws IOException {
+        try {
+            return server.execute(calls.apply(format == null));
+        } catch (CallException e) {
+            ApiProblem problem = e.problem();
+            if (problem == null || !problem.message().contains("unknown query parameter 'version'")) {
+                throw e;
+            }
+            return server.execute(calls.apply(false));
         }
-        if (counted.periods().stream().anyMatch(each -> each.roots() == null)) {
-            return "a proof needs a proved table, and 'checkpoint --roots' at both ends of the period";
-        }
-        Cut from = counted.cut(each -> Objects.requireNonNull(each.roots()).start());
-        Cut to = counted.cut(each -> Objects.requireNonNull(each.roots()).end());
-        return "the table has no roots at the ends of this period. The nearest period that can be proved is --from "
-                + from + " --to " + to + ". Next time, run 'checkpoint --roots' when the books close";
     }
 
     private static Map<String, @Nullable String> parameters(EvidenceQuestion question) {
@@ -246,10 +258,21 @@ public final class EvidenceCommand extends BaseCommand {
         EvidenceSelection selection = changed == null ? asked : changed.cover();
         byte[] bytes = source.signing(db -> {
             if (db instanceof RemoteDatabase server) {
-                return server.execute(ProofCalls.evidence(
-                        selection.table(), selection.oneKey(), selection.key(), !withoutCompleteness));
+                return fetch(
+                        server,
+                        withBreaks -> ProofCalls.evidence(
+                                selection.table(),
+                                selection.oneKey(),
+                                selection.key(),
+                                !withoutCompleteness,
+                                withBreaks));
             }
-            return embedded(db).evidence(Objects.requireNonNull(source.directory()), selection, !withoutCompleteness);
+            return embedded(db)
+                    .evidence(
+                            Objects.requireNonNull(source.directory()),
+                            selection,
+                            !withoutCompleteness,
+                            format == null);
         });
         Evidence evidence = checked(bytes, selection, null);
         if (changed != null && !confirmed(new EvidenceRows(evidence), changed.count())) {
@@ -258,7 +281,7 @@ public final class EvidenceCommand extends BaseCommand {
         }
         save(bytes, evidence);
         if (changed != null) {
-            out().line("The choice of records is not proved: the file says nothing about changes of other records.");
+            out().line("The file says nothing about changes of other records.");
         }
         return ExitCode.DONE;
     }
@@ -268,10 +291,17 @@ public final class EvidenceCommand extends BaseCommand {
         AtomicOutputFile.write(file, bytes);
         out().line("Wrote " + Text.printable(file.toString()) + " (" + Sizes.format(bytes.length) + "): "
                 + made.contents());
+        out().line(EvidenceRows.text(Verdict.of(evidence, Map.of()), session().style()));
         for (String line : made.details()) {
             out().line("  " + line);
         }
         printRevealed(evidence.revealedKeys());
+        if (format == null && evidence.recording() == null) {
+            out().flush();
+            messages()
+                    .warning(
+                            "the server has sent an older format, which does not tell of breaks: upgrade all servers, and ask again while all shards are available");
+        }
     }
 
     private ChangedRecords changed(Database db, EvidenceSelection within, @Nullable AsOf start) throws IOException {
@@ -333,11 +363,9 @@ public final class EvidenceCommand extends BaseCommand {
 
     private static boolean hasCompleteness(Evidence.Part part) {
         Answer.Period period = part.period();
-        return period == null
-                ? part.complete()
-                : period.count() != null
-                        || period.roots() != null
-                        || !part.shownKeys().isEmpty();
+        return part.coverage().proves() != Coverage.Proves.NOTHING
+                || !part.shownKeys().isEmpty()
+                || (period != null && (period.count() != null || period.rootHeight() >= 0));
     }
 
     /** Nobody should learn in court that the file was broken from the start. */

@@ -50,7 +50,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: one thread; for one command.
  */
 final class CheckedDatabase {
-    /** With these, a result is proved only in part. The others follow from the question, or a row's state shows them. */
+    /** With these, a result is open. The others follow from the question, or a row's state shows them. */
     private static final Set<Caveat> UNCHECKED =
             Set.of(Caveat.TIME, Caveat.EXPIRY, Caveat.GAPS, Caveat.DELETES, Caveat.OTHER_WRITES);
 

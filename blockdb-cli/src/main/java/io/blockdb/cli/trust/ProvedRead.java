@@ -177,6 +177,6 @@ public final class ProvedRead {
                 : shards.indexOf(found.heights().keySet().iterator().next());
         String when = StateRows.when(List.copyOf(found.heights().values()), shard);
         String sentence = proved ? rows.sentence(when) : rows.verifiedSentence(when);
-        CheckedDatabase.print(session, sentence, "The answer " + when + " is proved only in part", found);
+        CheckedDatabase.print(session, sentence, "Open: a part of the answer " + when + " is not proved", found);
     }
 }

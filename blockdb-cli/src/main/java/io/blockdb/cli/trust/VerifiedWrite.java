@@ -175,7 +175,7 @@ public final class VerifiedWrite {
         CheckedDatabase.print(
                 session,
                 sentence,
-                "The write is proved only in part",
+                "Open: a part of the write is not proved",
                 CheckedDatabase.noted(session, proved.verdict()));
     }
 

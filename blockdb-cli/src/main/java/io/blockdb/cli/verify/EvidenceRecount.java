@@ -27,7 +27,7 @@ record EvidenceRecount(String file, Answer answer) {
         try (ProofInput input = new ProofInput(session, file)) {
             Answer answer =
                     EvidenceChecker.checkWithOwnKeys(input.evidence().data()).answer();
-            if (answer == null || answer.verdict() == Answer.Verdict.UNPROVED) {
+            if (answer == null || answer.periods().stream().anyMatch(period -> period.count() == null)) {
                 throw new UsageException(
                         "--evidence: " + file
                                 + " has no count. Only the evidence of a period has one, unless it was made --without-completeness");

@@ -24,6 +24,8 @@ import io.blockdb.proof.StateRoot;
 import io.blockdb.proof.VerifierKey;
 import io.blockdb.proof.evidence.EntryCount;
 import io.blockdb.service.ReadPoint;
+import io.blockdb.service.Recording;
+import io.blockdb.service.Task;
 import io.blockdb.testing.Together;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -40,6 +42,7 @@ import java.util.stream.IntStream;
 final class ClosedBooks implements AutoCloseable {
     static final TableName TABLE = TableName.of("pay");
     static final TableName OTHER = TableName.of("other");
+    static final Recording UNBROKEN = new Recording(Recording.Source.DIRECT, 0, 0, List.of());
     static final Instant CLOSING = Instant.parse("2025-03-31T12:00:00Z");
 
     private final SigningKey honest = SigningKey.of(new byte[SigningKey.SEED_LENGTH]);
@@ -138,16 +141,18 @@ final class ClosedBooks implements AutoCloseable {
     }
 
     /** The true part of each ledger. */
-    List<String> parts(EvidenceQuestion.Kind kind, Map<String, String> filters, ReadPoint from) throws IOException {
+    List<String> parts(EvidenceQuestion.Kind kind, Map<String, String> filters, ReadPoint from, int version)
+            throws IOException {
         EvidenceQuestion question = EvidenceQuestion.of(TABLE, kind, from, ReadPoint.NOW, filters);
         long made = first().snapshot().timeMicros();
         AnswerRequest request = new AnswerRequest(
                 question, List.of(), made, made, made, EvidencePage.current().hash(), EvidenceRights.EVERYTHING, true);
         List<String> parts = new ArrayList<>();
         for (BlockDb db : ledgers) {
+            AnswerWriter writer = new AnswerWriter(() -> db, this::cosigned, request, 1 << 20);
+            Task<Checkpoint> signed = () -> cosigned(db.checkpoint());
             parts.add(new String(
-                    new AnswerWriter(() -> db, this::cosigned, request, 1 << 20)
-                            .write(() -> cosigned(db.checkpoint()), List.of()),
+                    version == 3 ? writer.write(signed, List.of()) : writer.write(signed, List.of(), UNBROKEN, true),
                     UTF_8));
         }
         return parts;

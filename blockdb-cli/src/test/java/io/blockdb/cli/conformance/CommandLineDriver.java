@@ -36,7 +36,7 @@ final class CommandLineDriver implements Driver {
     private static final Pattern KEY = Pattern.compile("blockdb/\\w+\\+\\w{8}\\+[\\w+/]{44}");
     private static final Pattern HEIGHTS = Pattern.compile("after \\D*(\\d+([.,]\\d+)*)");
 
-    /** What leaves a result proved only in part, and its word in JSON. */
+    /** What leaves a result open, and its word in JSON. */
     private static final Map<Caveat, String> IN_PART = Map.of(
             Caveat.TIME, "time",
             Caveat.EXPIRY, "expiry",

@@ -48,7 +48,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("gate")
 final class SealedAnswerTest {
     private static final ReadPoint CLOSING = ReadPoint.NOW.time(ClosedBooks.CLOSING.toEpochMilli() * 1000);
-    private static final String NOT_PROVED = "The choice of records is not proved";
+    private static final String NOT_PROVED = "signed  the server has chosen the records";
+    private static final String PROVED = "Complete       proved";
 
     @TempDir
     private Path temp;
@@ -60,6 +61,9 @@ final class SealedAnswerTest {
     private String keys;
     private List<String> signers;
     private int files;
+
+    /** Version 3 has roots, which version 4 uses only where it gets no totals. */
+    private int version = 3;
 
     /** The true lines of shard 0 without their seal, and the parts of the other shards. */
     private String lines;
@@ -74,7 +78,7 @@ final class SealedAnswerTest {
     }
 
     private void ask(Kind kind, Map<String, String> filters, ReadPoint from) throws IOException {
-        List<String> parts = books.parts(kind, filters, from);
+        List<String> parts = books.parts(kind, filters, from, version);
         lines = parts.get(0).replace(line(parts.get(0), "seal"), "");
         otherParts = String.join("", parts.subList(1, parts.size()));
     }
@@ -87,7 +91,8 @@ final class SealedAnswerTest {
                     Program.NODE.require(),
                     "../blockdb-server/src/test/js/verdicts.mjs",
                     keys,
-                    each.getKey().toString()));
+                    each.getKey().toString(),
+                    "--json"));
             command.addAll(each.getValue().keySet());
             List<String> said = new ProcessBuilder(command)
                     .redirectErrorStream(true)
@@ -98,8 +103,7 @@ final class SealedAnswerTest {
             assertEquals(each.getValue().size(), said.size(), said::toString);
             Iterator<String> next = said.iterator();
             assertAll(each.getValue().entrySet().stream()
-                    .map(java -> () -> assertEquals(
-                            java.getValue(), next.next().replaceFirst("^[13]$", "refused"), java.getKey())));
+                    .map(java -> () -> assertEquals(java.getValue(), claimsOfJavaScript(next.next()), java.getKey())));
         }
     }
 
@@ -107,7 +111,7 @@ final class SealedAnswerTest {
     @ValueSource(ints = {1, 2})
     void aWriteCannotBeLeftOut(int shards) throws Exception {
         begin(shards, false);
-        assertSays("All " + 4 * shards + " writes: proved", check(file("true", lines), 2), 0);
+        assertSays(PROVED, check(file("true", lines), 2), 0);
         for (String record : List.of("raised", "deleted", "erased", "last")) {
             refused("a write is missing", without(record));
         }
@@ -135,7 +139,7 @@ final class SealedAnswerTest {
         begin(shards, false);
         assertSays("is true", verify(file("true", lines)), 0);
         String lowered = lowered("last");
-        assertSays("as counted by 1 signer, but not proved", check(file("lowered", lowered), 1), 0);
+        assertSays("as counted by 1 signer", check(file("lowered", lowered), 1), 0);
         assertSays(NOT_PROVED, check(file("lowered", lowered), 2), 0);
 
         // The root before the last write is true. So the proof must end there, and must not cover another gap.
@@ -143,13 +147,10 @@ final class SealedAnswerTest {
         UnaryOperator<String> stale = replacing(receipt(roots.get(0)), receipt(roots.get(1)));
         long covered = StateRoot.parse(roots.get(1).value()).blocks() - 1;
         String file = file("stale", stale.apply(lowered));
-        assertSays(
-                "proved up to block " + covered + "[.0-9]*, and in later blocks as counted by 1 signer",
-                check(file, 1),
-                0);
+        assertSays("every write up to block " + covered + "[.;]", check(file, 1), 0);
         assertSays(NOT_PROVED, check(file, 2), 0);
         assertSays("has 4 writes .* counted 3", verify(file), 1);
-        assertSays("but not proved", check(file("stale", stale.apply(lowered("raised"))), 1), 0);
+        assertSays("Complete       signed", check(file("stale", stale.apply(lowered("raised"))), 1), 0);
         refused("first root is not from before", lowered.replace(receipt(roots.get(2)), receipt(roots.get(1))));
 
         ask(Kind.DIFF, Map.of(), null);
@@ -165,7 +166,7 @@ final class SealedAnswerTest {
     @ValueSource(ints = {1, 2})
     void oneMemberCannotHideAWriteBehindAnInflatedRoot(int shards) throws Exception {
         begin(shards, true);
-        assertSays("as counted by 2 signers, but not proved", check(file("true", lines), 2), 0);
+        assertSays("as counted by 2 signers", check(file("true", lines), 2), 0);
         refused("a write is missing", without("last"));
         String file = file("lowered", lowered("last"));
         assertSays(NOT_PROVED, check(file, 2), 0);
@@ -183,13 +184,10 @@ final class SealedAnswerTest {
         refused("does not belong to the period", lines.replace(before, entry(TABLE, "raised", 2) + before));
         String stateless = older.substring(0, older.indexOf("{\"state\""));
         refused("proof of state are missing", stateless);
-        assertSays(
-                "but not proved.*that each value was its record's newest",
-                check(file("older", stateless.replace(line(lines, "roots"), "")), 1),
-                0);
+        assertSays("Complete       signed", check(file("older", stateless.replace(line(lines, "roots"), "")), 1), 0);
 
         String withheld = before.replaceFirst("\"text\":\"120\",\"salt\":\"[^\"]*\"", "\"text\":null,\"salt\":null");
-        assertSays("withholds 1 value", check(file("withheld", lines.replace(before, withheld)), 1), 0);
+        assertSays("1 value withheld", check(file("withheld", lines.replace(before, withheld)), 1), 0);
         String erasure = record("erased").substring(record("erased").indexOf("\"erasure\":"));
         refused("is not the erasure", lines.replace(before, withheld.replace("\"erasure\":null}\n", erasure)));
     }
@@ -199,7 +197,7 @@ final class SealedAnswerTest {
     void theQuestionCannotBeChanged(int shards) throws Exception {
         begin(shards, false);
         String[] asked = {"--table", "pay", "--from", ClosedBooks.CLOSING.toString()};
-        assertSays("proved up to", check(file("true", lines), 1, asked), 0);
+        assertSays(PROVED, check(file("true", lines), 1, asked), 0);
         String first = line(lines, "evidence");
         for (long shift : List.of(-120_000_000L, 60_000_000L)) {
             ask(Kind.DIFF, Map.of(), ReadPoint.NOW.time(CLOSING.micros() + shift));
@@ -207,7 +205,7 @@ final class SealedAnswerTest {
             refused("the period begins with", lines.replace(line(lines, "evidence"), first));
         }
         ask(Kind.DIFF, Map.of("kind", "deleted"), CLOSING);
-        assertSays(shards + " of " + 4 * shards + " writes; that the others", check(file("filter", lines), 2), 0);
+        assertSays(shards + " of " + 4 * shards + " writes, as counted", check(file("filter", lines), 2), 0);
         assertSays("answers another question", check(file("filter", lines), 1, asked), 1);
         refused("a write is missing", lines.replace(line(lines, "evidence"), first));
         refused("the period ends with", lines.replace("\"to\":null", "\"to\":\"@" + CLOSING.micros() + "\""));
@@ -225,7 +223,7 @@ final class SealedAnswerTest {
                 "nothing",
                 bounds + ClosedBooks.line("count", books.falseCount(books.head(), none)) + "{\"roots\":[" + closing
                         + "," + closing + "]}\n");
-        assertSays("No write, as counted by 1 signer, but not proved", check(file, 1), 0);
+        assertSays("0 of 0 writes, as counted by 1 signer", check(file, 1), 0);
         assertSays("has 4 writes .* counted 0", verify(file), 1);
         refused("belongs to BlockDB", bounds.replace("\"pay\"", "\"_holds\""));
     }
@@ -243,10 +241,11 @@ final class SealedAnswerTest {
     }
 
     /** Each edit that drops a line, and a sample of those that change a field. */
-    @ParameterizedTest(name = "shards: {0}, {1} {2}")
-    @CsvSource({"1,DIFF,''", "2,DIFF,''", "1,LOG,'changed,erased'", "2,LOG,''", "1,FIND,''"})
+    @ParameterizedTest(name = "shards: {0}, {1} {2}, version {3}")
+    @CsvSource({"1,DIFF,'',3", "2,DIFF,'',4", "1,LOG,'changed,erased',4", "2,LOG,'',3", "1,FIND,'',4"})
     @Tag("full")
-    void noGeneratedEditPassesForTheWholeTruth(int shards, Kind kind, String kinds) throws Exception {
+    void noGeneratedEditPassesForTheWholeTruth(int shards, Kind kind, String kinds, int format) throws Exception {
+        version = format;
         begin(shards, false);
         ask(kind, Map.of("kind", kinds), kind == Kind.FIND ? null : CLOSING);
         List<String> truth = entries(check(file("true", lines), 1));
@@ -258,7 +257,7 @@ final class SealedAnswerTest {
                 Printed checked = check(file(edit.name(), edit.change().apply(lines)), 1);
                 assertFalse(checked.err().contains("internal error"), () -> edit.name() + checked.err());
                 assertTrue(
-                        checked.err().contains("Selection: All")
+                        checked.err().contains("every write up to")
                                 ? truth.equals(entries(checked))
                                 : truth.containsAll(entries(checked)),
                         edit::name);
@@ -336,26 +335,37 @@ final class SealedAnswerTest {
                 .toString();
     }
 
-    private Printed check(String file, int threshold, String... question) {
+    private Printed check(String file, int threshold, String... question) throws IOException {
         List<String> command = new ArrayList<>(List.of("check", file, "--threshold", "" + threshold, "-o", "jsonl"));
         // Below a threshold of 2, all keys of one --key are one signer.
         signers.forEach(signer -> command.addAll(List.of("--key", signer)));
         command.addAll(List.of(question));
         Printed checked = CommandLineDriver.execute(Map.of(), "", command);
-        String sentence = checked.err().replaceFirst("(?s).*Selection: ([^\n]*).*", "$1");
         if (checked.exit() == 0) {
-            boolean proved = sentence.contains(": proved up to");
-            assertEquals(
-                    proved && !checked.err().contains("withholds"),
-                    checked.err().contains("✓"),
+            boolean proved = checked.err().contains(PROVED);
+            assertFalse(
+                    checked.err().contains("✓")
+                            && (!proved || version == 3 || checked.err().contains("withheld")),
                     checked::err);
             assertEquals(!proved, checked.out().contains("\"unproved\":[\"complete\""), checked::out);
         }
         if (question.length == 0) {
             verdicts.computeIfAbsent(threshold, any -> new LinkedHashMap<>())
-                    .put(file, checked.exit() == 0 ? "0 " + sentence : "refused");
+                    .put(
+                            file,
+                            checked.exit() == 0
+                                    ? claims(checked.out().lines().findFirst().orElseThrow())
+                                    : "refused");
         }
         return checked;
+    }
+
+    private static String claims(String json) throws IOException {
+        return Site.JSON.readTree(json).get("claims").toString();
+    }
+
+    private static String claimsOfJavaScript(String line) throws IOException {
+        return line.matches("[13]") ? "refused" : claims(line.substring("0 ".length()));
     }
 
     private Printed verify(String file) {

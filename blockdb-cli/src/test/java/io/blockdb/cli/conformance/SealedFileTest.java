@@ -69,7 +69,7 @@ final class SealedFileTest {
             fill(db);
             key = Files.writeString(temp.resolve("key"), db.keys().get(0).key().toString())
                     .toString();
-            Checkpoint head = db.checkpoint();
+
             EvidenceWriter writer = new EvidenceWriter(
                     () -> db,
                     EvidenceWriter.Cosigners.NONE,
@@ -77,7 +77,10 @@ final class SealedFileTest {
                     new EvidenceRights(true, audits, ""),
                     1 << 20);
             String data = new String(
-                    writer.write(head, List.of(), EvidencePage.current().hash(), 1, true), UTF_8);
+                    writer.write(
+                            db::checkpoint, List.of(), EvidencePage.current().hash(), 1, true, ClosedBooks.UNBROKEN),
+                    UTF_8);
+            Checkpoint head = db.checkpoint();
             String lines = data.substring(0, data.indexOf("{\"seal\""));
             Printed honest = check(sealed(db, head, lines));
             verdicts.add(honest);
@@ -143,20 +146,20 @@ final class SealedFileTest {
         return rows;
     }
 
-    /** Each row is true or withheld. The verdict's first line names withheld values. It and the JSON name a possible gap. */
+    /** Each row is true or withheld. The verdict names withheld values. It and the JSON name a possible gap. */
     private static boolean isTrue(Printed checked, List<String> truth) throws IOException {
         List<String> rows = rows(checked);
         boolean withholds = rows.stream().anyMatch(row -> row.endsWith(" withheld"));
-        String verdict = checked.err().lines().findFirst().orElseThrow();
+        String verdict = checked.err();
         boolean whole = rows.stream().filter(row -> !row.endsWith(" erasure")).count() == 3;
-        boolean mayLack = verdict.contains("may lack");
+        boolean mayLack = !verdict.contains("Complete       proved");
         return (whole || mayLack)
                 && mayLack == checked.out().contains("\"unproved\":[\"complete\"")
                 && withholds == checked.out().contains("\"withheld\"]")
                 && verdict.contains("✓") == !(mayLack || withholds)
                 && rows.stream().allMatch(row -> truth.contains(row) || row.endsWith(" withheld"))
                 && rows.contains("c erased") == rows.contains("c erasure")
-                && withholds == verdict.contains("withholds");
+                && withholds == verdict.contains("withheld without an erasure");
     }
 
     private List<Boolean> validInJavaScript() throws Exception {

@@ -1,5 +1,6 @@
 package io.blockdb.client.trust;
 
+import io.blockdb.access.Principal;
 import io.blockdb.base.Author;
 import io.blockdb.base.KeyText;
 import io.blockdb.base.LedgerId;
@@ -231,9 +232,7 @@ public final class DiffRead {
     public Verdict proved(Consumer<RecordChange> changes) {
         findings.leavesOpen(Caveat.ERASURES);
         findings.demandTimes();
-        if (!query.authors().isEmpty()) {
-            hints(query, hint -> {}); // Only to refuse a name or left-out entries.
-        }
+        query.authors().forEach(this::requireNoName);
         Set<byte[]> erased = new TreeSet<>(Arrays::compareUnsigned);
         hints(
                 DiffQuery.of(query.table()).range(query.range()).only(RecordChange.Kind.ERASED),
@@ -250,6 +249,17 @@ public final class DiffRead {
         });
         gaps = conditions.gaps();
         return verdict();
+    }
+
+    /** Only the source could say whether a text is the name of a principal, and nobody signs that answer. */
+    private void requireNoName(String author) {
+        String principal = author.split("/", 2)[0];
+        if (!principal.isEmpty() && !Principal.isId(principal)) {
+            hints(query, hint -> {}); // Its refusal can tell the id.
+            throw new IllegalArgumentException(
+                    "the name of an author is not proved: give the id of the principal, or '/" + author
+                            + "' for an end user. For any other author, ask without this filter");
+        }
     }
 
     private void readState(StateQuestion question, Consumer<ProvedRevision> revisions) {

@@ -125,22 +125,26 @@ public record ProofCalls(@Nullable LedgerId ledger, boolean cosigned, Wanted wan
         return signed(request, body -> Optional.ofNullable(WriteProof.parse(body)));
     }
 
-    /** The evidence file of one key, or of all keys with a prefix. */
-    public static ApiCall<byte[]> evidence(TableName table, boolean oneKey, byte[] key, boolean complete) {
+    /** The evidence file of one key, or of all keys with a prefix. A file with breaks has version 4. */
+    public static ApiCall<byte[]> evidence(
+            TableName table, boolean oneKey, byte[] key, boolean complete, boolean withBreaks) {
         ApiRequest request = ApiRequest.get("/api/v1/evidence")
                 .with("encoding", "base64")
                 .with("table", table)
                 .with(oneKey ? "key" : "prefix", key)
+                .with("version", withBreaks ? "4" : null)
                 .with("without_completeness", complete ? null : "true");
         return ApiCall.of(
                 request.accepting("text/html, application/problem+json").slow(), ApiResponse::body);
     }
 
     /** The evidence file that answers a question. Keys among its parameters are in base64. */
-    public static ApiCall<byte[]> evidence(TableName table, Map<String, @Nullable String> question, boolean complete) {
+    public static ApiCall<byte[]> evidence(
+            TableName table, Map<String, @Nullable String> question, boolean complete, boolean withBreaks) {
         ApiRequest request = new ApiRequest("POST", "/api/v1/evidence", null, ApiRequest.Idempotency.READ)
                 .with("encoding", "base64")
                 .with("table", table)
+                .with("version", withBreaks ? "4" : null)
                 .with("without_completeness", !complete);
         question.forEach(request::with);
         return ApiCall.of(

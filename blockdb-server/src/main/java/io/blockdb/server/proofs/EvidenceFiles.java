@@ -21,6 +21,8 @@ import io.blockdb.server.security.ForbiddenException;
 import io.blockdb.service.Consistency;
 import io.blockdb.service.ErrorCode;
 import io.blockdb.service.NotServedException;
+import io.blockdb.service.ReadPoint;
+import io.blockdb.service.Recording;
 import io.blockdb.service.StoreException;
 import io.blockdb.service.Task;
 import java.io.IOException;
@@ -62,6 +64,21 @@ public final class EvidenceFiles {
 
         /** As {@link AnswerWriter#write}. A member of release 0.3.0 refuses the call. */
         byte[] answer(AnswerRequest request, int bytesMax) throws IOException;
+
+        /** As {@link #part}, in version 4. A member of release 0.4.0 refuses the call. */
+        byte[] partWithBreaks(
+                EvidenceSelection selection,
+                EvidenceRights rights,
+                Hash page,
+                long made,
+                boolean complete,
+                Recording recording,
+                int bytesMax)
+                throws IOException;
+
+        /** As {@link #answer}, in version 4. A member of release 0.4.0 refuses the call. */
+        byte[] answerWithBreaks(AnswerRequest request, Recording recording, boolean admin, int bytesMax)
+                throws IOException;
     }
 
     EvidenceFiles(Node node, AnchorScheduler anchors) {
@@ -75,8 +92,10 @@ public final class EvidenceFiles {
      * The file with as much as the caller may see.
      *
      * @param complete whether a proved table gets the proof that nothing is missing
+     * @param withBreaks whether the caller asks for version 4
      */
-    public byte[] make(AccessGuard guard, EvidenceSelection selection, boolean complete) throws IOException {
+    public byte[] make(AccessGuard guard, EvidenceSelection selection, boolean complete, boolean withBreaks)
+            throws IOException {
         EvidenceRights rights = visibility(guard.now(), selection);
         if (selection.oneKey()) {
             guard.logRead("evidence", selection.table(), selection.key());
@@ -86,7 +105,7 @@ public final class EvidenceFiles {
         String hash = EvidencePage.current().hash().toString();
         long made = node.database().snapshot().timeMicros();
         int only = selection.oneKey() ? guard.store().shardOf(selection.table(), selection.key()) : -1;
-        return collect(
+        Task<byte[]> older = () -> collect(
                 guard,
                 selection,
                 rights,
@@ -94,14 +113,36 @@ public final class EvidenceFiles {
                 left -> holder -> complete
                         ? holder.part(selection, rights, hash, made, left)
                         : holder.partWithoutCompleteness(selection, rights, hash, made, left));
+        Task<byte[]> newest = () -> {
+            Recording recording = node.store().recording(selection.table(), null, ReadPoint.NOW);
+            return collect(
+                    guard,
+                    selection,
+                    rights,
+                    only,
+                    left -> holder -> holder.partWithBreaks(
+                            selection, rights, Hash.parse(hash), made, complete, recording, left));
+        };
+        return withBreaks ? newestServed(newest, older) : older.run();
+    }
+
+    /** A shard whose members all run an older release has only the older format. The file's verdict then says so. */
+    private static byte[] newestServed(Task<byte[]> newest, Task<byte[]> older) throws IOException {
+        try {
+            return newest.run();
+        } catch (NotServedException e) {
+            return older.run();
+        }
     }
 
     /**
      * The file that answers a question, with as much as the caller may see.
      *
      * @param complete whether it gets the count, the roots and the proofs of state
+     * @param withBreaks whether the caller asks for version 4
      */
-    public byte[] answer(AccessGuard guard, EvidenceQuestion question, boolean complete) throws IOException {
+    public byte[] answer(AccessGuard guard, EvidenceQuestion question, boolean complete, boolean withBreaks)
+            throws IOException {
         Caller caller = guard.now();
         EvidenceRights rights = visibility(caller, question.wholeTable());
         if (question.readsValues()) {
@@ -110,8 +151,19 @@ public final class EvidenceFiles {
         guard.logRead("evidence", question.table(), question.range());
         long made = node.database().snapshot().timeMicros();
         AnswerRequest request = AnswerRequest.of(node.store(), question, rights, made, complete);
+        Task<byte[]> older =
+                () -> collect(guard, question.wholeTable(), rights, -1, left -> holder -> holder.answer(request, left));
+        Task<byte[]> newest = () -> {
+            Recording recording = question.recording(node.store());
+            return collect(
+                    guard,
+                    question.wholeTable(),
+                    rights,
+                    -1,
+                    left -> holder -> holder.answerWithBreaks(request, recording, caller.isAdmin(), left));
+        };
         try {
-            return collect(guard, question.wholeTable(), rights, -1, left -> holder -> holder.answer(request, left));
+            return withBreaks ? newestServed(newest, older) : older.run();
         } catch (NotServedException e) {
             throw new NotServedException(
                     e.getMessage()
@@ -189,6 +241,31 @@ public final class EvidenceFiles {
                     request.question().table(),
                     (ledger, anchored) -> new AnswerWriter(ledger, ledger::cosigned, request, bytesMax)
                             .write(ledger::cosignedCheckpoint, anchored));
+        }
+
+        @Override
+        public byte[] partWithBreaks(
+                EvidenceSelection selection,
+                EvidenceRights rights,
+                Hash page,
+                long made,
+                boolean complete,
+                Recording recording,
+                int bytesMax)
+                throws IOException {
+            return inTurn(
+                    selection.table(),
+                    (ledger, anchored) -> new EvidenceWriter(ledger, ledger::cosigned, selection, rights, bytesMax)
+                            .write(ledger::cosignedCheckpoint, anchored, page, made, complete, recording));
+        }
+
+        @Override
+        public byte[] answerWithBreaks(AnswerRequest request, Recording recording, boolean admin, int bytesMax)
+                throws IOException {
+            return inTurn(
+                    request.question().table(),
+                    (ledger, anchored) -> new AnswerWriter(ledger, ledger::cosigned, request, bytesMax)
+                            .write(ledger::cosignedCheckpoint, anchored, recording, admin));
         }
 
         private byte[] write(

@@ -18,6 +18,16 @@ record AskingForState(Asking asking) {
             asking.request(operation).expect(409);
         }
         asking.request("evidence").with("table", "titles").expect(200);
+        for (String operation : List.of("evidence", "evidenceOfQuestion")) {
+            asking.request(operation)
+                    .with("table", "titles")
+                    .with("version", "4")
+                    .expect(200);
+            asking.request(operation)
+                    .with("table", "titles")
+                    .with("version", "5")
+                    .expect(400);
+        }
         asking.request("evidence").with("table", "nowhere").expect(404);
         asking.request("evidence").with("key", "a").with("prefix", "b").expect(400);
         asking.request("evidenceOfQuestion").with("table", "titles").expect(200);

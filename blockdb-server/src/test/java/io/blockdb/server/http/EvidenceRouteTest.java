@@ -14,6 +14,7 @@ import io.blockdb.db.Options;
 import io.blockdb.evidence.Evidence;
 import io.blockdb.evidence.EvidenceChecker;
 import io.blockdb.evidence.EvidencePage;
+import io.blockdb.evidence.Verdict;
 import io.blockdb.proof.ProofException;
 import io.blockdb.proof.Signer;
 import java.io.IOException;
@@ -53,10 +54,16 @@ class EvidenceRouteTest {
         Evidence evidence = EvidenceChecker.check(data, signers, threshold);
         assertEquals(revisions, evidence.revisions().size());
 
-        String answer = data(server.post(PATH + table + "&question=log&kind=added,changed,deleted", ""));
-        String verdict =
-                EvidenceChecker.check(answer, signers, threshold).answer().sentence();
-        assertTrue(verdict.startsWith("All " + revisions + " writes"), verdict);
+        String answer = data(server.post(PATH + table + "&version=4&question=log&kind=added,changed,deleted", ""));
+        Evidence answered = EvidenceChecker.check(answer, signers, threshold);
+        assertEquals(
+                revisions,
+                answered.answer().periods().stream()
+                        .mapToLong(period -> period.count().writes())
+                        .sum());
+        assertEquals(
+                evidence.complete() ? Verdict.Mark.TICK : Verdict.Mark.SIGNED,
+                Verdict.of(answered, Map.of()).mark());
         String first = data.substring(0, data.lastIndexOf("{\"evidence\""));
         String later = data(server, table);
         for (String changed : List.of(first, first + later.substring(later.lastIndexOf("{\"evidence\"")))) {
@@ -91,11 +98,12 @@ class EvidenceRouteTest {
         server.post("/api/v1/put", "{\"table\":\"t\",\"key\":\"" + key + "\",\"value\":\"a secret\"}", as.admin);
         server.post("/api/v1/erase", "{\"table\":\"t\",\"key\":\"" + key + "\",\"reason\":\"asked\"}", as.admin);
         server.post("/api/v1/put", "{\"table\":\"t\",\"key\":\"" + key + "\",\"value\":\"120 EUR\"}", as.admin);
-        for (String query : List.of("t", "t&key=" + key)) {
+        for (String query : List.of("t", "t&key=" + key, "t&version=4", "t&version=4&key=" + key)) {
             for (String caller : List.of(as.admin, as.auditor, as.reader)) {
                 String data = data(server, query, caller);
                 Evidence evidence = EvidenceChecker.checkWithOwnKeys(data);
                 assertTrue(evidence.complete());
+                assertEquals(query.contains("version"), evidence.recording() != null);
                 assertEquals(2, evidence.revisions().size());
                 assertFalse(data.contains("secret"));
                 assertEquals(!caller.equals(as.auditor), data.contains("120 EUR"));
@@ -117,7 +125,7 @@ class EvidenceRouteTest {
 
     private static void questionsShowNoMore(RunningServer server, Callers as) throws Exception {
         for (String caller : List.of(as.admin, as.auditor, as.reader)) {
-            String data = data(server.post(PATH + "t&question=log", "", caller));
+            String data = data(server.post(PATH + "t&version=4&question=log", "", caller));
             assertTrue(EvidenceChecker.checkWithOwnKeys(data).complete());
             assertEquals(!caller.equals(as.auditor), data.contains("120 EUR"));
             assertEquals(!caller.equals(as.reader), data.contains("the-admin"));

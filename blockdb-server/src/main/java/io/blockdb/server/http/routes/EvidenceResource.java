@@ -77,18 +77,30 @@ record EvidenceResource(SnapshotRead reading, EvidenceFiles files) {
                 texts);
     }
 
+    /** Released clients check what they get, and cannot read version 4. So it comes only on request. */
+    private static boolean asksForVersion4(Context ctx) {
+        String version = ctx.queryParam("version");
+        if (version != null && !version.equals("4")) {
+            throw HttpProblem.invalid("version: expected 4, found '" + InputSanitizer.text(version)
+                    + "'. Leave it out for a file that release 0.4.0 can check");
+        }
+        return version != null;
+    }
+
     private void answer(Context ctx) throws IOException {
         boolean complete = !HttpArguments.flag(ctx, "without_completeness");
+        boolean withBreaks = asksForVersion4(ctx);
         LedgerTarget all = new LedgerTarget(HttpArguments.guard(ctx), 0, true);
         EvidenceQuestion question = question(ctx, all);
-        send(ctx, all, question.wholeTable(), () -> files.answer(all.guard(), question, complete));
+        send(ctx, all, question.wholeTable(), () -> files.answer(all.guard(), question, complete, withBreaks));
     }
 
     private void file(Context ctx) throws IOException {
         EvidenceSelection selection = selection(ctx);
         boolean complete = !HttpArguments.flag(ctx, "without_completeness");
+        boolean withBreaks = asksForVersion4(ctx);
         LedgerTarget all = new LedgerTarget(HttpArguments.guard(ctx), 0, true);
-        send(ctx, all, selection, () -> files.make(all.guard(), selection, complete));
+        send(ctx, all, selection, () -> files.make(all.guard(), selection, complete, withBreaks));
     }
 
     private void send(Context ctx, LedgerTarget all, EvidenceSelection selection, Task<byte[]> file)

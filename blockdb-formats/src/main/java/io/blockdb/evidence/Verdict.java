@@ -1,0 +1,349 @@
+package io.blockdb.evidence;
+
+import static io.blockdb.evidence.Headline.count;
+import static io.blockdb.evidence.Headline.date;
+
+import io.blockdb.base.LedgerId;
+import io.blockdb.evidence.Claim.Word;
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.CheckpointVerifier.KeyEnd;
+import io.blockdb.service.Cut;
+import io.blockdb.service.Recording;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides the four claims of a valid evidence file, as docs/verdict.md specifies. Every display prints this result, and adds no
+ * judgement of its own. A claim is open until evidence establishes it.
+ *
+ * <p>Immutable.
+ */
+public final class Verdict {
+    /** What no file proves. A display says it once, at its end. */
+    public static final String LIMITS =
+            "The names of authors, the work of filters and the date of the file are the server's word."
+                    + " The file says nothing about later writes, and its shards may show different moments.";
+
+    /** The fourth claim depends on what the reader brings, so it is no part of the file's mark. */
+    private static final List<Claim> OF_THE_FILE = List.of(Claim.GENUINE, Claim.COMPLETE, Claim.RECORDED);
+
+    private final Evidence evidence;
+    private final Headline dates;
+    private final String subject;
+    private final Map<Claim, Finding> findings = new EnumMap<>(Claim.class);
+
+    /** The first three claims in one word. */
+    public enum Mark {
+        /** Each has its best word. */
+        TICK("✓"),
+        /** None is open. */
+        SIGNED("Signed:"),
+        /** Only the format leaves one open. */
+        OLD("Valid, but its format does not tell of breaks:"),
+        OPEN("Open:");
+
+        private final String prefix;
+
+        Mark(String prefix) {
+            this.prefix = prefix;
+        }
+    }
+
+    /** The reasons of one claim, with their texts. */
+    private static final class Finding {
+        private final Map<Reason, String> grounds = new LinkedHashMap<>();
+        private final Map<Reason, String> limits = new LinkedHashMap<>();
+
+        /** Only this gives the claim a better word than open. */
+        void establish(Reason reason, Object... details) {
+            grounds.put(reason, reason.text(details));
+        }
+
+        void limit(Reason reason, Object... details) {
+            limits.put(reason, reason.text(details));
+        }
+
+        Word word() {
+            return grounds.isEmpty()
+                    ? Word.OPEN
+                    : Stream.concat(grounds.keySet().stream(), limits.keySet().stream())
+                            .map(Reason::word)
+                            .min(Comparator.naturalOrder())
+                            .orElseThrow();
+        }
+
+        /** Every limit is shown. A ground that a limit has overruled would read like an assurance. */
+        Map<Reason, String> shown() {
+            Map<Reason, String> shown = new LinkedHashMap<>(grounds);
+            shown.keySet().removeIf(reason -> reason.word() != word());
+            shown.putAll(limits);
+            return shown;
+        }
+    }
+
+    private Verdict(Evidence evidence, Map<LedgerId, Long> covered) throws IOException {
+        this.evidence = evidence;
+        this.dates = new Headline(evidence);
+        this.subject = dates.text();
+        findings.put(Claim.GENUINE, genuine());
+        findings.put(Claim.COMPLETE, complete());
+        findings.put(Claim.RECORDED, recorded());
+        findings.put(Claim.NOT_REWRITTEN, notRewritten(covered));
+    }
+
+    /**
+     * Decides.
+     *
+     * @param covered for each ledger, the size of a checkpoint that the reader has kept, or that required witnesses have signed.
+     *     The caller has checked that it belongs to the file's history
+     */
+    public static Verdict of(Evidence evidence, Map<LedgerId, Long> covered) throws IOException {
+        return new Verdict(evidence, covered);
+    }
+
+    private Finding genuine() {
+        Finding finding = new Finding();
+        List<Evidence.Revision> revisions = evidence.revisions();
+        finding.establish(Reason.RECEIPTS, count(revisions.size(), "entry"));
+        long withheld = revisions.stream().filter(Evidence.Revision::isWithheld).count();
+        if (withheld > 0) {
+            finding.limit(Reason.WITHHELD, count(withheld, "value"));
+        }
+        if (evidence.unlinked()) {
+            finding.limit(Reason.UNLINKED);
+        }
+        return finding;
+    }
+
+    private Finding complete() {
+        Finding finding = new Finding();
+        if (evidence.complete()) {
+            boolean all =
+                    evidence.parts().stream().allMatch(part -> part.coverage().proves() == Coverage.Proves.WRITES);
+            finding.establish(all ? Reason.WRITES : Reason.CORRECTIONS, cut(coverage -> coverage.end() - 1));
+            if (sealers(KeyEnd::stolen).isEmpty()) {
+                finding.establish(Reason.ERASURES);
+            }
+        } else {
+            signedComplete(finding);
+            noteRetiredKeys(finding);
+        }
+        if (dates.endsEarly()) {
+            finding.limit(Reason.EARLY, date(dates.reach()));
+        }
+        if (evidence.unlinked()) {
+            finding.limit(Reason.UNLINKED);
+        }
+        if (!evidence.complete()) {
+            noteStolenKeys(finding);
+        }
+        return finding;
+    }
+
+    private void signedComplete(Finding finding) {
+        Answer answer = evidence.answer();
+        if (answer != null && answer.signers() > 0) {
+            finding.establish(
+                    Reason.COUNTED,
+                    answer.shown(),
+                    count(answer.counted(), "write"),
+                    count(answer.signers(), "signer"));
+        } else {
+            finding.establish(Reason.SEALED);
+        }
+        boolean filtered = answer != null
+                && (answer.question().kind() == EvidenceQuestion.Kind.FIND
+                        || !answer.question().filters().isEmpty());
+        finding.limit(filtered ? Reason.FILTERED : Reason.NO_TOTALS);
+    }
+
+    private Finding recorded() {
+        Finding finding = new Finding();
+        Recording recording = evidence.recording();
+        if (recording == null) {
+            finding.limit(Reason.OLD_FORMAT);
+        } else {
+            noteRetiredKeys(finding);
+            if (recording.breaks().isEmpty()) {
+                finding.establish(Reason.UNBROKEN, origin(recording.source()), date(until()));
+            } else {
+                finding.limit(
+                        Reason.BREAK,
+                        recording.breaks().stream().map(Verdict::span).collect(Collectors.joining(", and ")));
+            }
+        }
+        noteStolenKeys(finding);
+        return finding;
+    }
+
+    private static String origin(Recording.Source source) {
+        return switch (source) {
+            case DIRECT -> "";
+            case POSTGRESQL -> "from PostgreSQL, ";
+            case OUTBOX -> "from an outbox, ";
+        };
+    }
+
+    private static String span(Recording.Span span) {
+        return (span.from() == 0 ? "" : "from " + date(span.from()) + " ") + "until "
+                + (span.until() == 0 ? "now" : date(span.until())) + " ("
+                + span.kind().cause() + ")";
+    }
+
+    private Finding notRewritten(Map<LedgerId, Long> covered) {
+        Finding finding = new Finding();
+        if (!allNeedLessThan(Checkpoint::treeSize)) {
+            // The reader's checkpoint was compared with that of the part, and so says nothing about a later root.
+            finding.limit(Reason.LATE_ROOT);
+        } else if (allNeedLessThan(head -> covered.getOrDefault(head.origin().ledgerId(), 0L))) {
+            finding.establish(Reason.CHECKPOINT, cut(Coverage::needed));
+        } else {
+            finding.limit(Reason.NO_CHECKPOINT, cut(Coverage::needed));
+        }
+        return finding;
+    }
+
+    private boolean allNeedLessThan(ToLongFunction<Checkpoint> blocks) {
+        return evidence.parts().stream()
+                .allMatch(part -> part.coverage().needed()
+                        < blocks.applyAsLong(part.beginning().head()));
+    }
+
+    private void noteRetiredKeys(Finding finding) {
+        String retired = sealers(end -> true);
+        if (!retired.isEmpty() && sealers(KeyEnd::stolen).isEmpty()) {
+            finding.limit(Reason.RETIRED, retired);
+        }
+    }
+
+    private void noteStolenKeys(Finding finding) {
+        String stolen = sealers(KeyEnd::stolen);
+        if (!stolen.isEmpty()) {
+            finding.limit(Reason.STOLEN, stolen);
+        }
+    }
+
+    /** The ids of the keys that have sealed a part, and have ended in some way. */
+    private String sealers(Predicate<KeyEnd> ended) {
+        return evidence.parts().stream()
+                .filter(part -> part.keyEnd() != null && ended.test(part.keyEnd()))
+                .map(part -> part.sealedBy().keyId())
+                .collect(Collectors.joining(", "));
+    }
+
+    private Cut cut(ToLongFunction<Coverage> height) {
+        return new Cut(evidence.parts().stream()
+                .map(part -> height.applyAsLong(part.coverage()))
+                .toList());
+    }
+
+    private Finding finding(Claim claim) {
+        return Objects.requireNonNull(findings.get(claim));
+    }
+
+    public Word word(Claim claim) {
+        return finding(claim).word();
+    }
+
+    public List<Reason> reasons(Claim claim) {
+        return List.copyOf(finding(claim).shown().keySet());
+    }
+
+    private String text(Claim claim) {
+        return String.join("; ", finding(claim).shown().values());
+    }
+
+    public Mark mark() {
+        if (OF_THE_FILE.stream().allMatch(claim -> word(claim) == claim.best())) {
+            return Mark.TICK;
+        }
+        List<Claim> open =
+                OF_THE_FILE.stream().filter(claim -> word(claim) == Word.OPEN).toList();
+        if (open.isEmpty()) {
+            return Mark.SIGNED;
+        }
+        return open.stream().allMatch(claim -> reasons(claim).equals(List.of(Reason.OLD_FORMAT)))
+                ? Mark.OLD
+                : Mark.OPEN;
+    }
+
+    /** The time after which the claims hold; null if they hold from the beginning. */
+    public @Nullable Long from() {
+        return dates.from();
+    }
+
+    /** The time up to which the claims hold; 0 if the file shows none. */
+    public long until() {
+        return dates.until();
+    }
+
+    /** The mark, the table, the dates and the answer. The table's name may have any characters. */
+    public String headline() {
+        return mark().prefix + " " + subject;
+    }
+
+    /** One indented line for each claim. */
+    public List<String> lines() {
+        return Stream.of(Claim.values())
+                .map(claim -> "  %-15s%-8s%s".formatted(claim.title(), word(claim), text(claim)))
+                .toList();
+    }
+
+    /** The words of the JSON field {@code unproved}. A script that knows only these must notice a break too. */
+    public List<String> unproved() {
+        List<String> words = new ArrayList<>();
+        if (evidence.unlinked()
+                || reasons(Claim.RECORDED).contains(Reason.STOLEN)
+                || reasons(Claim.COMPLETE).contains(Reason.RETIRED)) {
+            words.add("retired-key");
+        }
+        if (word(Claim.COMPLETE) != Word.PROVED || reasons(Claim.RECORDED).contains(Reason.BREAK)) {
+            words.add("complete");
+        }
+        if (reasons(Claim.GENUINE).contains(Reason.WITHHELD)) {
+            words.add("withheld");
+        }
+        return words;
+    }
+
+    /** The claims as a JSON object. */
+    public String claimsJson() throws IOException {
+        return EvidenceLineBuffer.object(json -> {
+            for (Claim claim : Claim.values()) {
+                json.writeObjectFieldStart(claim.name().toLowerCase(Locale.ROOT));
+                json.writeStringField("word", word(claim).toString());
+                json.writeArrayFieldStart("reasons");
+                for (Reason reason : reasons(claim)) {
+                    json.writeString(reason.toString());
+                }
+                json.writeEndArray();
+                json.writeStringField("text", text(claim));
+                json.writeEndObject();
+            }
+        });
+    }
+
+    /** The whole verdict, as the JavaScript checker returns it. */
+    public String toJson() throws IOException {
+        return EvidenceLineBuffer.object(json -> {
+            json.writeStringField("mark", mark().name().toLowerCase(Locale.ROOT));
+            json.writeStringField("headline", headline());
+            json.writeObjectField("from", from());
+            json.writeNumberField("until", until());
+            json.writeFieldName("claims");
+            json.writeRawValue(claimsJson());
+        });
+    }
+}

@@ -12,12 +12,17 @@ import io.blockdb.db.BlockDb;
 import io.blockdb.db.LedgerKey;
 import io.blockdb.db.Options;
 import io.blockdb.db.TablePolicy;
+import io.blockdb.db.signing.KeyFiles;
 import io.blockdb.evidence.EvidenceQuestion.Kind;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.CheckpointVerifier.KeyEnd;
 import io.blockdb.proof.ConsistencyProof;
 import io.blockdb.proof.GrowthProof;
 import io.blockdb.proof.ProofException;
+import io.blockdb.proof.StateConfirmation;
+import io.blockdb.proof.StateProof;
+import io.blockdb.proof.StateQuestion;
+import io.blockdb.proof.VerifierKey;
 import io.blockdb.proof.keys.KeyList;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.service.Recording;
@@ -259,6 +264,36 @@ class VerdictTest {
                 "does not show the expected value");
         refused("states-dropped", without(honest, "state|old_size"), "proof of state are missing");
         refused("breaks-dropped", without(idle, "source"), "the data was changed");
+    }
+
+    @Test
+    void aFalseConfirmationDoesNotProveAnOlderValueBefore() throws Exception {
+        StateProof old = db.provedTables().prove(StateQuestion.key(PAY, "a".getBytes(UTF_8)), 1);
+        long replaced = db.snapshot().newestSequence(PAY, "a".getBytes(UTF_8));
+        put("a", "130");
+        closing = later();
+        put("a", "1200");
+        String honest = changes(ReadPoint.NOW);
+        Checkpoint head = db.checkpoint();
+        VerifierKey key = db.keys().get(0).key();
+        KeyFiles files = KeyFiles.in(temp.resolve("db"), Options.defaults());
+        long root = old.receipt().sequence();
+        Checkpoint lie = Checkpoint.sign(
+                key,
+                head.treeSize(),
+                head.root(),
+                new StateConfirmation(root, head.treeSize()),
+                files.readIfKey(files.path(key.keyId())));
+        String state = new StateProof(db.receipt(root, lie), null, old.runs(), old.entries())
+                        .withheld()
+                        .toJson() + "\n"
+                + new GrowthProof(db.consistency(head.treeSize(), head.treeSize()), null).toJson();
+        String older = forged(
+                honest,
+                ".*\"text\":\"130\".*",
+                "{\"record\":null,\"text\":null,\"salt\":null,\"receipt\":"
+                        + db.receipt(replaced, head).toJson() + ",\"erasure\":null}");
+        expect("stale-root", forged(older, "\\{\"state\".*\n.*", state), COUNTED);
     }
 
     @ParameterizedTest

@@ -222,9 +222,8 @@ public final class EvidenceCommand extends BaseCommand {
     private byte[] fetch(RemoteDatabase server, Function<Boolean, ApiCall<byte[]>> calls) throws IOException {
         try {
             return server.execute(calls.apply(format == null));
-        } catch (CallException e) {
-            ApiProblem problem = e.problem();
-            if (problem == null || !problem.message().contains("unknown query parameter 'version'")) {
+        } catch (IllegalArgumentException e) {
+            if (!String.valueOf(e.getMessage()).contains("unknown query parameter 'version'")) {
                 throw e;
             }
             return server.execute(calls.apply(false));

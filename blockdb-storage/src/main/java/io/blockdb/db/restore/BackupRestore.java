@@ -98,18 +98,30 @@ public final class BackupRestore {
         RestoreResult result;
         try (DataDirectory from = DataDirectory.open(fileSystem, backup, true, false)) {
             BackupFormat.Content content = content(from.root());
-            result = copy(
-                    from,
-                    temporary,
-                    content,
-                    content.checkpoint() ? Backup.readCheckpoint(fileSystem, from.root()) : null,
-                    dropUnsigned);
+            Checkpoint checkpoint = content.checkpoint() ? Backup.readCheckpoint(fileSystem, from.root()) : null;
+            result = copy(from, temporary, upTo(checkpoint, from, content), checkpoint, dropUnsigned);
         }
         if (result.isReadOnly()) {
             DataDirectory.markAsPast(fileSystem, temporary);
         }
         finish();
         return result;
+    }
+
+    /**
+     * An update of a backup replaces ledger, checkpoint and description, in this order. If it broke off before the last step,
+     * the only checkpoint is that of the longer ledger, so that one is restored.
+     */
+    private BackupFormat.Content upTo(@Nullable Checkpoint checkpoint, DataDirectory from, BackupFormat.Content content)
+            throws IOException {
+        if (checkpoint == null || checkpoint.treeSize() <= content.head().blocks()) {
+            return content;
+        }
+        LedgerPoint copied = LedgerCopy.recorded(fileSystem, from.ledger());
+        return copied.blocks() < checkpoint.treeSize()
+                ? content
+                : new BackupFormat.Content(
+                        content.ledgerId(), copied, content.timeMicros(), true, content.keys(), content.files());
     }
 
     /** Checks the target, and returns the temporary directory. */

@@ -14,6 +14,7 @@ import io.blockdb.cli.cluster.ClusterCommand;
 import io.blockdb.cli.demo.DemoCommand;
 import io.blockdb.cli.doctor.BenchCommand;
 import io.blockdb.cli.doctor.DoctorCommand;
+import io.blockdb.cli.doctor.PackCommand;
 import io.blockdb.cli.doctor.StatsCommand;
 import io.blockdb.cli.entries.DeleteCommand;
 import io.blockdb.cli.entries.DiffCommand;
@@ -111,7 +112,9 @@ public final class CommandTree {
                         "prove-consistency",
                         "erase",
                         "hold"));
-        GROUPS.put("Maintenance", List.of("init", "stats", "auth", "cluster", "backup", "restore", "doctor", "bench"));
+        GROUPS.put(
+                "Maintenance",
+                List.of("init", "stats", "auth", "cluster", "backup", "restore", "pack", "doctor", "bench"));
         GROUPS.put("Other", List.of("demo", "interactive", "completion", "help"));
         GROUPS.put(
                 "Like 'check', for one kind of file",
@@ -279,6 +282,8 @@ public final class CommandTree {
                 return new ClusterCommand();
             case "doctor":
                 return new DoctorCommand();
+            case "pack":
+                return new PackCommand();
             case "bench":
                 return new BenchCommand();
             case "demo":

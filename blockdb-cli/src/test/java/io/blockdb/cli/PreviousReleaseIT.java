@@ -1,6 +1,7 @@
 package io.blockdb.cli;
 
 import static io.blockdb.testing.Await.await;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -14,7 +15,9 @@ import io.blockdb.client.RefusedException;
 import io.blockdb.client.Scan;
 import io.blockdb.client.Table;
 import io.blockdb.client.wire.JsonTree;
+import io.blockdb.db.BlockDb;
 import io.blockdb.db.Erasure;
+import io.blockdb.db.Options;
 import io.blockdb.db.RevisionScope;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.testing.Cable;
@@ -173,6 +176,39 @@ final class PreviousReleaseIT {
             run(previous, "cli check new.json --key all.vkey");
             here(0, in + " verify --checkpoint ./old.note");
         }
+    }
+
+    @Test
+    void packsItsDatabaseWhenToldAndThenItRefusesThat() throws Exception {
+        session(
+                previous,
+                "-d data",
+                PAST
+                        + IntStream.range(0, 200)
+                                .mapToObj(i -> "put key-" + i + " value-" + i)
+                                .collect(Collectors.joining("\n")));
+        run(previous, "cli -d data backup copy");
+        try (BlockDb db = BlockDb.open(temp.resolve("data"), Options.defaults().withSegmentSize(4096))) {
+            for (int i = 0; db.stats().ledgerSegments() < 3; i++) {
+                db.put(("later-" + i).getBytes(UTF_8), new byte[100]);
+            }
+        }
+        String questions = QUESTIONS + "receipt ada --table people\nreceipt key-7";
+        String answers = session(previous, "-d data", questions);
+        Path first = temp.resolve("data/ledger/0000000001.seg");
+        long size = Files.size(first);
+
+        here(0, "-d ./data pack");
+        assertTrue(Files.size(first) < size);
+        assertEquals(answers, session(CURRENT, "-d data", questions));
+        here(0, "-d ./data backup ./copy");
+        here(0, "-d ./from-copy restore ./copy");
+        for (String command : List.of(
+                "-d data put a b", "-d data verify --repair", "-d from-copy get key-7", "-d old restore copy")) {
+            String message = run(previous, "! cli " + command + " 2>&1");
+            assertTrue(message.contains("version"), message);
+        }
+        here(0, "-d ./data verify");
     }
 
     /** The command that erases the newest value of a person. */

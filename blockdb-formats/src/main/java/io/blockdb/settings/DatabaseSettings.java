@@ -13,9 +13,11 @@ import static io.blockdb.settings.SettingTypes.sizeInBytes;
 import static io.blockdb.settings.SettingTypes.smallSize;
 import static io.blockdb.settings.SettingTypes.time;
 import static io.blockdb.settings.SettingTypes.whole;
+import static io.blockdb.settings.SettingTypes.word;
 
 import io.blockdb.base.LedgerId;
 import io.blockdb.db.Options;
+import io.blockdb.db.Packing;
 import io.blockdb.proof.KeyHolder;
 import io.blockdb.signers.Signers;
 import java.nio.file.Path;
@@ -73,6 +75,10 @@ public final class DatabaseSettings {
             TABLE.declare("page_cache_size", size(0, TB), "64MB").help("Heap memory for caching pages of SSTables.");
     public static final Setting<Long> SEGMENT_SIZE =
             TABLE.declare("segment_size", size(4 * KB, 4 * GB), "128MB").help("Size of a ledger file (segment).");
+    public static final Setting<Packing> PACKING = TABLE.declare("packing", word(Packing.class), "auto")
+            .help(
+                    "Whether full segments are packed to save space. The data directory remembers \"on\" and \"off\". With \"auto\", a",
+                    "new database packs, and an upgraded, joined or restored one does not. Release 0.4.0 cannot open packed data.");
     public static final Setting<Integer> OPEN_SEGMENTS_MAX = TABLE.declare(
                     "open_segments_max", whole(2, 100_000), "128")
             .help("Maximum number of ledger files kept open.");
@@ -169,6 +175,7 @@ public final class DatabaseSettings {
                 .withOpenSstablesMax(values.get(OPEN_SSTABLES_MAX))
                 .withPageCacheSize(values.get(PAGE_CACHE_SIZE))
                 .withSegmentSize(values.get(SEGMENT_SIZE))
+                .withPacking(values.get(PACKING))
                 .withOpenSegmentsMax(values.get(OPEN_SEGMENTS_MAX))
                 .withInlineValueLimit(values.get(INLINE_VALUE_LIMIT))
                 .withDiskReserve(values.get(DISK_RESERVE))

@@ -589,6 +589,16 @@ public final class BlockDb implements AutoCloseable {
         return ifOpen().stats();
     }
 
+    /**
+     * Packs all full segments of the ledger now, whatever {@link Options#packing} says about the background. Release 0.4.0 and
+     * older ones cannot open the database afterwards. Reads and writes go on.
+     *
+     * @throws ReadOnlyException if the database is open read-only
+     */
+    public void pack() throws IOException {
+        ifOpen().packer.packAll();
+    }
+
     /** How each kind of background work is doing. In a read-only database none runs, and this shows what waits. */
     public List<DutyStatus> duties() {
         return ifOpen().state.duties().status();

@@ -7,6 +7,7 @@ import io.blockdb.proof.KeyHolder;
 import io.blockdb.proof.Origin;
 import java.nio.file.Path;
 import java.time.InstantSource;
+import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -39,6 +40,7 @@ public final class Options implements Cloneable {
     private int openSstablesMax = 512;
     private long pageCacheSize = 64 << 20;
     private long segmentSize = 128 << 20;
+    private Packing packing = Packing.AUTO;
     private int openSegmentsMax = 128;
     private int inlineValueLimit = 512;
     private long diskReserve = 4 << 20;
@@ -246,6 +248,18 @@ public final class Options implements Cloneable {
     public Options withSegmentSize(long value) {
         Options copy = copy();
         copy.segmentSize = value;
+        return copy.checked();
+    }
+
+    /** Whether full segments are packed in the background. Default: {@link Packing#AUTO}. */
+    public Packing packing() {
+        return packing;
+    }
+
+    /** A copy with {@link #packing} set. */
+    public Options withPacking(Packing value) {
+        Options copy = copy();
+        copy.packing = Objects.requireNonNull(value, "packing");
         return copy.checked();
     }
 
@@ -518,6 +532,7 @@ public final class Options implements Cloneable {
                 + ", openSstablesMax=" + openSstablesMax
                 + ", pageCacheSize=" + pageCacheSize
                 + ", segmentSize=" + segmentSize
+                + ", packing=" + packing
                 + ", openSegmentsMax=" + openSegmentsMax
                 + ", inlineValueLimit=" + inlineValueLimit
                 + ", diskReserve=" + diskReserve

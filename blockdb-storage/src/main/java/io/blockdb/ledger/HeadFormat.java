@@ -8,6 +8,7 @@ import io.blockdb.base.UnsupportedFormatException;
 import io.blockdb.io.AtomicFileWriter;
 import io.blockdb.io.FileSystem;
 import io.blockdb.io.ReadableFile;
+import io.blockdb.segments.PackingMark;
 import java.io.IOException;
 import java.nio.file.Path;
 
@@ -16,11 +17,12 @@ import java.nio.file.Path;
  * up to that point was synced before, so a ledger that ends earlier is damaged, not torn. The file is replaced
  * atomically at each clean close. The record stays valid, because the ledger never shrinks.
  *
- * <pre> 0 8 magic "BLOCKDBH" 8 4 CRC32C of bytes 12 to the end 12 4 format version, 1 16 8 file number, always 0: there
+ * <pre> 0 8 magic "BLOCKDBH" 8 4 CRC32C of bytes 12 to the end 12 4 format version, 1 or 2 16 8 file number, always 0: there
  * is one 24 104 the point after the last block (LedgerPoint)
  * </pre>
  *
- * <p>History: version 1, BlockDB 0.1.
+ * <p>History: version 1, BlockDB 0.1. Version 2 has the same fields, and marks a ledger with packed segments. Each open reads
+ * this record but few segments, so an older release would otherwise write to a ledger that it cannot read.
  */
 final class HeadFormat {
     static final String FILE_NAME = "HEAD";
@@ -31,6 +33,7 @@ final class HeadFormat {
     private static final long MAGIC = 0x424c4f434b444248L;
 
     private static final int VERSION = 1;
+    private static final int VERSION_PACKED = 2;
     /** Maximum length of the record in any version. */
     private static final int LENGTH_MAX = 4096;
 
@@ -41,7 +44,8 @@ final class HeadFormat {
     /** Replaces the record. The ledger must be synced through {@code head}. */
     static void write(FileSystem fileSystem, Path directory, LedgerPoint head) throws IOException {
         ByteWriter out = new ByteWriter(LENGTH);
-        out.i64(MAGIC).i32(0).i32(VERSION).i64(0);
+        int version = PackingMark.PACKED.isIn(fileSystem, directory) ? VERSION_PACKED : VERSION;
+        out.i64(MAGIC).i32(0).i32(version).i64(0);
         head.encode(out);
         out.setI32(8, SegmentFormat.crc(out.array(), 12, LENGTH - 12));
         AtomicFileWriter.write(fileSystem, directory, FILE_NAME, TEMPORARY_NAME, out.array(), LENGTH);
@@ -67,8 +71,8 @@ final class HeadFormat {
         int crc = in.i32();
         int version = in.i32();
         SegmentFormat.check(DISPLAY_NAME, 0, length, "record", crc, SegmentFormat.crc(bytes, 12, length - 12));
-        if (version != VERSION) {
-            throw UnsupportedFormatException.version(DISPLAY_NAME, version, 1, VERSION);
+        if (version != VERSION && version != VERSION_PACKED) {
+            throw UnsupportedFormatException.version(DISPLAY_NAME, version, VERSION, VERSION_PACKED);
         }
         long fileNumber = in.i64();
         if (fileNumber != 0) {

@@ -9,8 +9,8 @@ import io.blockdb.io.RandomAccessBytes;
 import io.blockdb.io.ReadableFile;
 import io.blockdb.io.SequenceSet;
 import io.blockdb.io.WritableFile;
+import io.blockdb.segments.PackingMark;
 import io.blockdb.segments.SegmentFile;
-import io.blockdb.segments.ThinFileWriter;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -32,8 +32,10 @@ import org.slf4j.LoggerFactory;
  *   <li>Valid data in the target is kept unchanged. So a value that was erased in the source later stays in the target.
  *   <li>What an earlier run has copied is read again, in source and target. A damaged segment of the target is replaced,
  *       but only after the whole source was found intact.
- *   <li>A sealed segment without salted values never changes, so source and target may share it through a hard link.
+ *   <li>A sealed segment without salted values is never overwritten, so source and target may share it through a hard link.
  *       All others are copied, because an erasure overwrites values in place.
+ *   <li>A packed segment reads as the bytes from which it was made, so either side may have either form. It is copied
+ *       packed, also in place of a first part in the target, unless it lacks a value of that part.
  *   <li>Values may be erased in the source during the copy. For every missing value the copy must contain the entry
  *       that erased it.
  *   <li>A segment gets its final name after it was completely written, verified and synced. After a crash the next run
@@ -56,6 +58,8 @@ public final class LedgerCopy {
     private final SortedMap<Long, File> files = new TreeMap<>();
     private final MissingValueCheck values = new MissingValueCheck();
 
+    private boolean targetHasPacked;
+
     /** How a segment was handled. */
     public enum CopyMode {
         /** It was already complete. */
@@ -70,7 +74,7 @@ public final class LedgerCopy {
      * A segment of the copy.
      *
      * @param name its path relative to the data directory
-     * @param size its length in bytes, with the zeros that a thin file leaves out
+     * @param size its length in bytes, before it was thinned or packed
      */
     public record File(String name, long size, CopyMode how) {}
 
@@ -138,6 +142,9 @@ public final class LedgerCopy {
             }
         }
         fileSystem.syncDirectory(target);
+        if (targetHasPacked) {
+            PackingMark.PACKED.set(fileSystem, target, true);
+        }
         HeadFormat.write(fileSystem, target, through);
         return new Result(List.copyOf(files.values()), values.unexplained(), values.erasedNotGone());
     }
@@ -261,17 +268,35 @@ public final class LedgerCopy {
             return held.point();
         }
         Path temporary = temporary(segment.number());
-        boolean whole = end == null && start.place().offset() == SegmentFormat.HEADER_LENGTH;
-        boolean linked = link && whole && !holdsSaltedValues(segment) && fileSystem.link(segment.path(), temporary);
+        boolean atBegin = start.place().offset() == SegmentFormat.HEADER_LENGTH;
+        boolean packed = end == null && segment.file().isPacked();
+        long heldLength = held.point().place().offset();
+        boolean linked = link
+                && end == null
+                && (atBegin || packed)
+                && !holdsSaltedValues(segment)
+                && fileSystem.link(segment.path(), temporary);
         if (linked) {
             progress.accept(endOffset);
         } else {
-            copyBytes(segment, file, held.point().place().offset(), endOffset, temporary);
+            copyBytes(segment, file, packed ? 0 : heldLength, endOffset, temporary);
+        }
+        if (packed && heldLength > SegmentFormat.HEADER_LENGTH && !hasAllValues(temporary, segment, held.point())) {
+            // If this run breaks off, the earlier backup has no entry that explains the missing value.
+            linked = false;
+            copyBytes(segment, file, heldLength, endOffset, temporary(segment.number()));
         }
         LedgerPoint reached = check(temporary, segment.number(), start, end, values);
         fileSystem.rename(temporary, file);
         done(segment.number(), endOffset, linked ? CopyMode.LINKED : CopyMode.COPIED);
         return reached;
+    }
+
+    /** Checks the copy of a segment from its first block up to a point. */
+    private boolean hasAllValues(Path copy, Segment original, LedgerPoint end) throws IOException {
+        MissingValueCheck seen = new MissingValueCheck();
+        check(copy, original.number(), original.header().start(0), end, seen);
+        return seen.none();
     }
 
     /**
@@ -286,7 +311,7 @@ public final class LedgerCopy {
         if (!fileSystem.exists(file)) {
             return new ValidPrefix(start, false);
         }
-        try (Segment segment = Segment.openFile(fileSystem, file, number)) {
+        try (Segment segment = openInTarget(file, number)) {
             MissingValueCheck seen = new MissingValueCheck();
             SegmentScanner walk = new SegmentScanner(segment, ledgerId, start, endOffset(end), seen);
             LedgerPoint good = start;
@@ -308,6 +333,12 @@ public final class LedgerCopy {
         }
     }
 
+    private Segment openInTarget(Path file, long number) throws IOException {
+        Segment segment = Segment.openFile(fileSystem, file, number);
+        targetHasPacked |= segment.file().isPacked();
+        return segment;
+    }
+
     private static long endOffset(@Nullable LedgerPoint end) {
         return end == null ? Long.MAX_VALUE : end.place().offset();
     }
@@ -315,7 +346,7 @@ public final class LedgerCopy {
     private LedgerPoint check(
             Path file, long number, LedgerPoint start, @Nullable LedgerPoint end, MissingValueCheck seen)
             throws IOException {
-        try (Segment segment = Segment.openFile(fileSystem, file, number)) {
+        try (Segment segment = openInTarget(file, number)) {
             return check(segment, start, end, seen);
         }
     }
@@ -352,8 +383,8 @@ public final class LedgerCopy {
             throws IOException {
         long usable = fileSystem.usableSpace(target);
         long kept = heldLength > SegmentFormat.HEADER_LENGTH && fileSystem.exists(held) ? heldLength : 0;
-        boolean thin = kept == 0 && segment.file().isThin() && length == segment.size();
-        long needed = thin ? fileSystem.size(segment.path()) : length;
+        boolean compact = kept == 0 && segment.file().isRewritten() && length == segment.size();
+        long needed = compact ? fileSystem.size(segment.path()) : length;
         if (usable - diskReserve < needed) {
             throw new DiskFullException(target.toString(), needed, usable, diskReserve);
         }
@@ -363,8 +394,8 @@ public final class LedgerCopy {
                     copyRange(before::read, held.toString(), 0, kept, out);
                 }
             }
-            if (thin) {
-                ThinFileWriter.write(segment.file(), length, out, progress);
+            if (compact) {
+                segment.file().writeCompact(out, length, progress);
             } else {
                 copyRange(segment::read, segment.name(), kept, length, out);
             }

@@ -3,6 +3,7 @@ package io.blockdb.ledger;
 import io.blockdb.base.BlockPlace;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.io.FileSystem;
+import io.blockdb.segments.PackingMark;
 import io.blockdb.segments.SegmentFile;
 import io.blockdb.segments.SegmentReplacement;
 import java.io.IOException;
@@ -161,10 +162,26 @@ public final class LedgerFileStats {
     /** The part of a segment's file that stands for the blocks before a place. */
     private long storedBefore(BlockPlace place, LedgerPoint end) throws IOException {
         if (place.segment() == end.place().segment()) {
-            return place.offset();
+            return Math.round(place.offset() * expectedShare(place.segment()));
         }
         try (Segment segment = pool.acquire(place.segment())) {
             return Math.round((double) place.offset() / segment.size() * fileSystem.size(segment.path()));
+        }
+    }
+
+    /** What is left of {@link #bytes} once the last segment is packed. {@link #bytesBetween} expects that too. */
+    public long settledBytes(long bytes) throws IOException {
+        long last = pool.last();
+        return last < 2 ? bytes : bytes - Math.round(fileSystem.size(path(last)) * (1 - expectedShare(last)));
+    }
+
+    /** The part of its size that a segment will keep, judged by the one before it. */
+    private double expectedShare(long number) throws IOException {
+        if (number < 2 || !PackingMark.PACKING.isIn(fileSystem, directory)) {
+            return 1;
+        }
+        try (Segment before = pool.acquire(number - 1)) {
+            return before.file().isPacked() ? (double) fileSystem.size(before.path()) / before.size() : 1;
         }
     }
 

@@ -21,6 +21,8 @@ import org.jspecify.annotations.Nullable;
  * except for erased values. {@link #write} creates the repaired segment in a temporary file, and {@link #install}
  * atomically replaces the damaged one. The caller must save the damaged segment first.
  *
+ * <p>Either file may be packed, because it reads as the bytes from which it was made. The repaired file is not packed.
+ *
  * <p>Threading: one thread.
  */
 public final class SegmentRepairPlan {
@@ -33,8 +35,8 @@ public final class SegmentRepairPlan {
     private final List<Patch> patches = new ArrayList<>();
     /** Whether the existing file is another segment, so that none of its data is used. */
     private boolean foreign;
-    /** Whether the file is thin and its layout is damaged. Erasures may then find no place until it is written whole. */
-    private boolean damagedThin;
+    /** Whether the file is thin or packed, and its layout is damaged. Erasures may then find no place until it is written whole. */
+    private boolean damagedLayout;
 
     private SegmentFormat.@Nullable Header header;
     private byte @Nullable [] seal;
@@ -79,7 +81,7 @@ public final class SegmentRepairPlan {
         Path file = directory.resolve(name);
         SegmentRepairPlan plan = new SegmentRepairPlan(
                 file, copyDirectory == null ? null : copyDirectory.resolve(name), number, fileSystem.exists(file));
-        plan.damagedThin = plan.there && SegmentFile.hasDamagedLayout(fileSystem, file);
+        plan.damagedLayout = plan.there && SegmentFile.hasDamagedLayout(fileSystem, file);
         return plan;
     }
 
@@ -104,14 +106,14 @@ public final class SegmentRepairPlan {
 
     /** Whether there is anything to do. */
     boolean changes() {
-        return !patches.isEmpty() || (there && !foreign && (header != null || seal != null || damagedThin));
+        return !patches.isEmpty() || (there && !foreign && (header != null || seal != null || damagedLayout));
     }
 
     /** Descriptions of the changes to the segment, one clause each. */
     public List<String> changeTexts() {
         List<String> texts = new ArrayList<>();
-        if (damagedThin) {
-            texts.add("its thin file written whole");
+        if (damagedLayout) {
+            texts.add("its thin or packed file written whole");
         }
         if (header != null) {
             texts.add("its header rewritten");

@@ -75,6 +75,7 @@ final class AgedLedger implements AutoCloseable {
     Options options(MemoryFileSystem on) {
         Options options = EngineFixture.options(on);
         return options.withSegmentSize(256 << 10)
+                .withPacking(Packing.OFF)
                 .withMemtableSizeLimit(256 << 10)
                 .withSstableSize(128 << 10)
                 .withPageCacheSize(256 << 10)

@@ -10,6 +10,7 @@ import io.blockdb.io.Environment;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.ledger.DiskFullException;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
@@ -99,6 +100,22 @@ class DiskUseTest {
             disk.setContent(Workload.ROOT.resolve("raft/log"), new byte[(int) use.total()]);
             double factor = (double) db.stats().disk().growthPerDay() / use.growthPerDay();
             assertEquals(2, factor, 0.2, "proofs grow with the ledger, and the Raft log does not");
+        }
+    }
+
+    @Test
+    @Tag("gate")
+    void theRateExpectsTheLastSegmentToBePackedToo() throws IOException {
+        try (BlockDb db =
+                BlockDb.open(Workload.ROOT, options.withSegmentSize(64 << 10).withPacking(Packing.ON))) {
+            Path third = Workload.ROOT.resolve("ledger/0000000003.seg");
+            for (int inThird = 0; inThird < 96; inThird += disk.exists(third) ? 1 : 0) {
+                clock.addAndGet(DAY / 96);
+                db.put(key(written++), new byte[100]);
+            }
+            db.pack();
+            DiskUse use = db.stats().disk();
+            assertTrue(use.growthPerDay() > 0 && use.growthPerDay() < 96 * 100, use::toString);
         }
     }
 

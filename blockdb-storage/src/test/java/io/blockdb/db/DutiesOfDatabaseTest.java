@@ -63,7 +63,7 @@ class DutiesOfDatabaseTest {
         try (BlockDb db = BlockDb.open(Workload.ROOT, options)) {
             db.put(bytes("a"), bytes("b"));
             assertEquals(
-                    "[compaction, erasure, field_indexes, flush, frame_indexes, ledger_tree, lock, proofs, read_back, retention, scrub, signing, thinning]",
+                    "[compaction, erasure, field_indexes, flush, frame_indexes, ledger_tree, lock, packing, proofs, read_back, retention, scrub, signing, thinning]",
                     db.duties().stream().map(DutyStatus::name).sorted().toList().toString());
             db.duties().forEach(each -> assertNull(each.problem()));
             assertEquals(db.stats().blocks(), duty(db, "signing").behind());

@@ -67,6 +67,7 @@ final class EngineFixture implements AutoCloseable {
                 .withEnvironment(environment)
                 .withDiskReserve(0)
                 .withSegmentSize(64 << 10)
+                .withPacking(Packing.OFF)
                 .withMemtableSizeLimit(64 << 10)
                 .withInlineValueLimit(64);
     }

@@ -67,6 +67,7 @@ class EraseAfterTest {
                         .withEnvironment(new Environment(disk, clock, new Random(1)::nextBytes))
                         .withDiskReserve(0)
                         .withSegmentSize(1 << 20)
+                        .withPacking(Packing.OFF)
                         .withBackgroundErasure(background));
     }
 

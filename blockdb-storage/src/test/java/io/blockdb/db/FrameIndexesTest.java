@@ -61,6 +61,7 @@ class FrameIndexesTest {
         return Options.defaults()
                 .withEnvironment(new Environment(files, time::incrementAndGet, new Random(time.get())::nextBytes))
                 .withSegmentSize(SEGMENT_SIZE)
+                .withPacking(Packing.OFF)
                 .withWalSyncIntervalMillis(60_000)
                 .withDiskReserve(0)
                 .withBackgroundErasure(false);

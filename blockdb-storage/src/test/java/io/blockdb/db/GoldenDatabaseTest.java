@@ -175,6 +175,33 @@ class GoldenDatabaseTest {
     }
 
     @Test
+    void givesTheSameAnswersAndReceiptsWhenItIsPacked() throws IOException {
+        List<String> receipts;
+        String dump;
+        try (BlockDb db = BlockDb.open(data, options)) {
+            db.replaceLostKey();
+            dump = dump(db);
+            receipts = receipts(db);
+            long before = db.stats().ledgerBytes();
+            db.pack();
+            assertTrue(db.stats().ledgerBytes() < before);
+        }
+        try (BlockDb db = BlockDb.open(data, options)) {
+            assertEquals(receipts, receipts(db));
+            assertEquals(dump, dump(db));
+            assertEquals(List.of(), db.verify((done, total, blocks) -> {}).failures());
+        }
+    }
+
+    private static List<String> receipts(BlockDb db) throws IOException {
+        List<String> receipts = new ArrayList<>();
+        for (long sequence = db.stats().entries() - 1; sequence >= 0; sequence--) {
+            receipts.add(db.receipt(sequence).toJson());
+        }
+        return receipts;
+    }
+
+    @Test
     void isReadWithoutAChange() throws IOException {
         try (BlockDb db = BlockDb.open(data, options.withReadOnly(true))) {
             assertEquals(List.of(), db.recoveryNotes());

@@ -41,6 +41,7 @@ class InterleavedReaderTest {
             .withDiskReserve(0)
             .withMemtableSizeLimit(8 << 10)
             .withSegmentSize(8 << 10)
+            .withPacking(Packing.OFF)
             .withSstableSize(8 << 10)
             .withCompactionThreshold(2)
             .withInlineValueLimit(64)

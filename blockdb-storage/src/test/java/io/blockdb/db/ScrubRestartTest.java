@@ -65,6 +65,7 @@ class ScrubRestartTest {
         return EngineFixture.options(files)
                 .withEnvironment(new Environment(files, clock, Seed.random()::nextBytes))
                 .withSegmentSize(256 << 10)
+                .withPacking(Packing.OFF)
                 .withSstableSize(64 << 10)
                 .withCompactionThreshold(2)
                 .withInlineValueLimit(2048);

@@ -27,6 +27,7 @@ class TenantsTest {
     private Options options() {
         Options options = EngineFixture.options(files);
         return options.withSegmentSize(4 << 20)
+                .withPacking(Packing.OFF)
                 .withMemtableSizeLimit(4 << 20)
                 .withRootPauseMillis(0)
                 .withBackgroundErasure(false)

@@ -83,6 +83,7 @@ final class Workload {
         return Options.defaults()
                 .withEnvironment(new Environment(files, () -> time.addAndGet(1000), new Random(seed)::nextBytes))
                 .withSegmentSize(4096)
+                .withPacking(Packing.OFF)
                 .withOpenSegmentsMax(2)
                 .withCompactionThreshold(2)
                 .withSstableSize(4096)

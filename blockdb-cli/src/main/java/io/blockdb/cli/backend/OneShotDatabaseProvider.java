@@ -108,7 +108,8 @@ public final class OneShotDatabaseProvider implements DatabaseProvider {
         SingleShardGuard.note(db, directory, messages);
     }
 
-    private static void reportRecovery(BlockDb db, ErrorOutput messages) {
+    /** Prints what had to be recovered when the database was opened. */
+    public static void reportRecovery(BlockDb db, ErrorOutput messages) {
         for (String note : db.recoveryNotes()) {
             messages.line("Recovery: " + Text.printable(note));
         }

@@ -46,7 +46,7 @@ public final class ShardDirectories {
     }
 
     /** The options of a shard, from those of the whole directory. */
-    static Options options(Options options, int shard) {
+    public static Options options(Options options, int shard) {
         Path anchor = options.anchorPath();
         return anchor == null || shard == 0 ? options : options.withAnchorPath(Path.of(anchor + ".shard-" + shard));
     }

@@ -62,6 +62,10 @@ public final class DoctorCommand extends BaseCommand {
             }
             if (answers) {
                 findings.addAll(DatabaseFindings.all(database()));
+                findings.addAll(
+                        root().remote()
+                                ? PackingFindings.of(RemoteDatabaseProvider.required(root(), "doctor"))
+                                : PackingFindings.of(root().directory()));
             }
             if (!root().remote()) {
                 findings.addAll(SignerFindings.all(root().options(), database()));

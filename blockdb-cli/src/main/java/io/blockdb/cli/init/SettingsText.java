@@ -47,8 +47,16 @@ final class SettingsText {
                                 quote(given == null ? Layout.KEY : given.key().toString()),
                                 quote(Layout.DATA),
                                 quote(ledger.toString()))
+                + packing(plan)
                 + backup(plan)
                 + cluster(plan, server);
+    }
+
+    /** All members but the first join the new ledger, and would wait until they are told. */
+    private static String packing(Plan plan) {
+        return plan.isCluster() && plan.existing() == null
+                ? "# It packs the full files of its ledger.\npacking = \"on\"\n"
+                : "";
     }
 
     private static String backup(Plan plan) {

@@ -355,7 +355,7 @@ public final class Backup {
             if (copy.unexplained().isEmpty()) {
                 erasedKept = copy.erasedKept();
                 for (LedgerCopy.File file : copy.files()) {
-                    count(file.how(), file.size());
+                    count(file.how(), fileSystem.size(target.root().resolve(file.name())));
                     files.add(new BackupFormat.File(file.name(), file.size()));
                 }
                 return point;

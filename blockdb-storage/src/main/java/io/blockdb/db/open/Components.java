@@ -82,12 +82,12 @@ public final class Components implements Closeable {
     public final ErasureOperations erasures;
     public final Breaks breaks;
     public final KeyThefts thefts;
+    public final SegmentPacker packer;
 
     private final @Nullable IndexMaintenance maintenance;
     private final @Nullable Replication replication;
     private final Scrubber scrubber;
     private final SpaceReclaimer reclaimer;
-    private final SegmentPacker packer;
     private final FrameIndexWriter frameIndexes;
     private final StatsReader statistics;
 
@@ -122,7 +122,7 @@ public final class Components implements Closeable {
         this.views = new ReadViewFactory(state, options.environment().clock(), blocks);
         this.breaks = new Breaks(state, views, blocks, directory.root(), options, waiting);
         this.reclaimer = new SpaceReclaimer(state, views, options);
-        this.packer = new SegmentPacker(state, options, () -> false);
+        this.packer = new SegmentPacker(state, options, directory.ledger());
         this.appender = new BlockAppender(state, new UniqueLookup(state, fieldIndexes), reclaimer.copyThinner());
         this.replication = replicating.apply(appender);
         this.writePath = new WritePath(state, fieldIndexes, breaks, options, replication);
@@ -151,6 +151,15 @@ public final class Components implements Closeable {
             Recovery recovery,
             Function<BlockAppender, @Nullable Replication> replicating)
             throws IOException {
+        return assemble(directory, options, recovery, replicating).startPacking(false);
+    }
+
+    private static Components assemble(
+            Path directory,
+            Options options,
+            Recovery recovery,
+            Function<BlockAppender, @Nullable Replication> replicating)
+            throws IOException {
         FileSystem files = options.environment().fileSystem();
         DataDirectory data = options.readOnly()
                 ? DataDirectory.openBesideWriter(files, directory)
@@ -163,7 +172,6 @@ public final class Components implements Closeable {
             parts.fieldIndexes.begin();
             parts.scrubber.start();
             parts.reclaimer.start();
-            parts.packer.start();
             parts.frameIndexes.start();
             parts.provers.begin();
             return parts;
@@ -179,12 +187,13 @@ public final class Components implements Closeable {
                         && DataDirectory.belongsToMember(options.environment().fileSystem(), directory)
                 ? new OfflineMemberReplication(directory)
                 : null;
-        Components parts = open(
+        Components parts = assemble(
                 directory,
                 options,
                 recovery,
                 appender -> member != null ? member : new LocalReplication(appender, options));
-        if (parts.state.head() == null && !options.readOnly()) {
+        boolean founds = parts.state.head() == null && !options.readOnly();
+        if (founds) {
             if (member != null) {
                 try (parts) {
                     throw member.refusal();
@@ -192,7 +201,19 @@ public final class Components implements Closeable {
             }
             new LedgerBootstrap(parts.directory, parts.options, parts.appender).runOrClose(parts);
         }
-        return parts;
+        return parts.startPacking(founds);
+    }
+
+    /** The last step of an open. If it fails, it closes the database, which no caller has received yet. */
+    private Components startPacking(boolean founded) throws IOException {
+        try {
+            packer.start(founded);
+            return this;
+        } catch (IOException e) {
+            try (this) {
+                throw e;
+            }
+        }
     }
 
     /** Writes renew the lock themselves. With this, an idle database also takes it back, or notices its loss. */

@@ -3,12 +3,14 @@ package io.blockdb.db.packing;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.db.DutyStatus;
 import io.blockdb.db.Options;
+import io.blockdb.db.Packing;
 import io.blockdb.db.duty.Duty;
 import io.blockdb.db.duty.StepResult;
 import io.blockdb.db.state.LedgerState;
 import io.blockdb.io.FileSystem;
 import io.blockdb.ledger.LedgerFileStats;
 import io.blockdb.ledger.PackedSegments;
+import io.blockdb.segments.PackingMark;
 import io.blockdb.segments.SegmentReplacement;
 import java.io.Closeable;
 import java.io.IOException;
@@ -20,7 +22,6 @@ import java.util.Map;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -56,7 +57,7 @@ public final class SegmentPacker {
 
     private final LedgerState state;
     private final Options options;
-    private final BooleanSupplier enabled;
+    private final Path directory;
     private final FileSystem fileSystem;
     private final LedgerFileStats segments;
     private final PackedSegments packed;
@@ -70,6 +71,11 @@ public final class SegmentPacker {
 
     /** The first segment that was not looked at since the open. */
     private volatile long next = 1;
+
+    private volatile boolean enabled;
+
+    /** Whether older releases are known to refuse the ledger. Guarded by {@link #working}. */
+    private boolean marked;
 
     /** @param problem what the operator must know; null if the segment was only busy */
     private record Retry(
@@ -96,11 +102,11 @@ public final class SegmentPacker {
         }
     }
 
-    /** @param enabled whether the duty may pack now */
-    public SegmentPacker(LedgerState state, Options options, BooleanSupplier enabled) {
+    /** @param directory that of the segments */
+    public SegmentPacker(LedgerState state, Options options, Path directory) {
         this.state = state;
         this.options = options;
-        this.enabled = enabled;
+        this.directory = directory;
         this.fileSystem = options.environment().fileSystem();
         this.segments = state.ledger().fileStats();
         this.packed = state.ledger().packed();
@@ -110,15 +116,24 @@ public final class SegmentPacker {
                         .retryAfter(Duration.ofSeconds(3), Duration.ofMinutes(5))
                         .behind(
                                 "segments",
-                                () -> enabled.getAsBoolean()
-                                        ? Math.max(0, segments.segments() - next) + retries.size()
-                                        : 0)
+                                () -> enabled ? Math.max(0, segments.segments() - next) + retries.size() : 0)
                         .check(DutyStatus.State.FAILING, this::problem));
     }
 
-    /** Works in the background from now on, unless the database is open read-only. */
-    public void start() {
-        if (!options.readOnly()) {
+    /**
+     * Works in the background from now on if the options say so, or else the directory, which remembers the decision.
+     *
+     * @param founded whether this open has founded the ledger. No older release has had it then, so it packs without being told
+     */
+    public void start(boolean founded) throws IOException {
+        if (options.readOnly()) {
+            return;
+        }
+        if (founded || options.packing() != Packing.AUTO) {
+            PackingMark.PACKING.set(fileSystem, directory, options.packing() != Packing.OFF);
+        }
+        enabled = PackingMark.PACKING.isIn(fileSystem, directory);
+        if (enabled) {
             duty.start();
         }
     }
@@ -135,6 +150,7 @@ public final class SegmentPacker {
      * meanwhile is left to the duty.
      */
     public void packAll() throws IOException {
+        state.checkWritable();
         for (long number = 1, last = segments.segments(); number < last; number++) {
             if (pack(number, false) == Result.NO_ROOM) {
                 throw new IOException(noRoom(number));
@@ -145,7 +161,7 @@ public final class SegmentPacker {
     /** Looks at one segment. */
     StepResult step() throws IOException {
         long number = next < segments.segments() ? next : dueRetry();
-        if (number == 0 || !enabled.getAsBoolean() || state.hasFailed()) {
+        if (number == 0 || state.hasFailed()) {
             return StepResult.DONE;
         }
         // A crash or a failed write can leave a value half erased, until the erasure is repeated.
@@ -241,6 +257,11 @@ public final class SegmentPacker {
             return;
         }
         checkRoom(fileSystem.size(path));
+        if (!marked) {
+            PackingMark.PACKED.set(fileSystem, directory, true);
+            state.ledger().recordHead();
+            marked = true;
+        }
         Closeable cleanUp = () -> {
             if (!state.hasFailed()) {
                 replacement.removeCopies();

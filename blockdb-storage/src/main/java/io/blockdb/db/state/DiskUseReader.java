@@ -87,7 +87,8 @@ final class DiskUseReader {
             values = Math.round(ledger * valueShare(survey, ledger));
             Growth steady = growth(survey, nowMicros);
             since = steady.since();
-            perDay = Math.round(steady.bytesPerDay() * (ledger + growing) / Math.max(1, ledger));
+            long settled = survey.settledBytes(ledger);
+            perDay = Math.round(steady.bytesPerDay() * (settled + growing) / Math.max(1, settled));
         } catch (CorruptionException e) {
             // The other figures of a damaged ledger are still useful. Reads that need the damaged part report it, and
             // so does verify.

@@ -1,0 +1,63 @@
+package io.blockdb.cli.doctor;
+
+import io.blockdb.cli.backend.OneShotDatabaseProvider;
+import io.blockdb.cli.backend.ShardDirectories;
+import io.blockdb.cli.options.BaseCommand;
+import io.blockdb.cli.output.ExitCode;
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.Options;
+import io.blockdb.db.Packing;
+import io.blockdb.db.Stats;
+import io.blockdb.text.Sizes;
+import java.io.IOException;
+import java.util.List;
+import picocli.CommandLine.Command;
+
+/** {@code pack}: does at once what a server does in the background. Other commands end too soon for that. */
+@Command(
+        name = "pack",
+        description = "Pack the full segments of the ledger, to save space.",
+        footer = {
+            "",
+            "Works on a data directory that no server has open, with all its shards. It also turns",
+            "packing on, so a server goes on with it in the background. No record or proof changes.",
+            "Release 0.4.0 and older ones cannot open packed data, and nothing unpacks it.",
+            "",
+            "Examples:",
+            "  blockdb-cli -d /var/lib/blockdb pack"
+        })
+public final class PackCommand extends BaseCommand {
+    @Override
+    public Integer call() throws IOException {
+        root().requireDirectory("pack", "a server packs by itself if its settings have database.packing = \"on\"");
+        Options options = root().options()
+                .withPacking(Packing.ON)
+                .withCreateIfMissing(false)
+                .withBackgroundErasure(false)
+                .withCheckpointIntervalMillis(0)
+                .withCheckpointAtClose(false);
+        ShardDirectories shards = new ShardDirectories(root().directory(), options);
+        // Its lock keeps a server out of all shards.
+        try (BlockDb first = BlockDb.open(shards.directory(0), options)) {
+            List<Integer> held = shards.held();
+            pack(first, held.size() == 1 ? "The ledger" : "Shard 0");
+            for (int shard : held.subList(1, held.size())) {
+                try (BlockDb db = BlockDb.open(shards.directory(shard), ShardDirectories.options(options, shard))) {
+                    pack(db, "Shard " + shard);
+                }
+            }
+        }
+        return ExitCode.DONE;
+    }
+
+    private void pack(BlockDb db, String name) throws IOException {
+        OneShotDatabaseProvider.reportRecovery(db, messages());
+        Stats before = db.stats();
+        db.pack();
+        out().line(
+                        before.ledgerSegments() < 2
+                                ? name + " has no full segment yet. Packing is on"
+                                : name + " took " + Sizes.format(before.ledgerBytes()) + ", and now takes "
+                                        + Sizes.format(db.stats().ledgerBytes()) + ". Packing is on");
+    }
+}

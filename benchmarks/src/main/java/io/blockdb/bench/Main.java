@@ -1,5 +1,6 @@
 package io.blockdb.bench;
 
+import io.blockdb.bench.engine.DiskPart;
 import io.blockdb.bench.engine.EnginePart;
 import io.blockdb.bench.engine.Filler;
 import io.blockdb.bench.engine.LongEnginePart;
@@ -26,6 +27,7 @@ import picocli.CommandLine.Command;
         subcommands = {
             CommandLine.HelpCommand.class,
             EnginePart.class,
+            DiskPart.class,
             ServerPart.class,
             ClusterPart.class,
             ProofsPart.class,

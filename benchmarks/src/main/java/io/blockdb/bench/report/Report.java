@@ -16,7 +16,7 @@ import picocli.CommandLine.Option;
 /** Replaces what stands between the markers of the pages, draws the chart, and writes the raw tables. */
 @Command(name = "report", description = "Fills the tables and the chart of the pages from the results.")
 public final class Report implements Callable<Integer> {
-    private static final List<String> PARTS = List.of("engine", "server", "cluster", "proofs", "verified");
+    private static final List<String> PARTS = List.of("engine", "server", "cluster", "proofs", "verified", "disk");
     private static final Pattern MARKED = Pattern.compile("(?s)<!-- table (\\S+) -->\n.*?<!-- end -->");
 
     @Option(names = "--results", description = "The directory of the results (default ${DEFAULT-VALUE}).")
@@ -38,6 +38,7 @@ public final class Report implements Callable<Integer> {
             pages.add(docs.resolve("performance/" + part + ".md"));
         }
         Map<String, String> tables = Tables.of(all.get(0), all.get(1), all.get(2), all.get(3), all.get(4));
+        tables.putAll(new DiskTables(all.get(5)).tables());
         LongTables longRun = new LongTables(read("long-engine"), read("long-cluster"));
         tables.putAll(longRun.tables());
         for (Map.Entry<String, String> plot : longRun.plots().entrySet()) {

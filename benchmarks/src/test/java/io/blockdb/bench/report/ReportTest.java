@@ -31,6 +31,7 @@ class ReportTest {
             "performance.md",
             "performance/long.md",
             "performance/engine.md",
+            "performance/disk.md",
             "performance/server.md",
             "performance/cluster.md",
             "performance/proofs.md",
@@ -157,6 +158,7 @@ class ReportTest {
     @Test
     void everyTableHasItsPlaceOnAPage() throws IOException {
         Map<String, String> tables = Tables.of(engine, engine, engine, engine, engine);
+        tables.putAll(new DiskTables(engine).tables());
         tables.putAll(new LongTables(engine, engine).tables());
         assertEquals(
                 tables.keySet(),

@@ -29,7 +29,7 @@ const LEFT_OUT = "The filter leaves out entries ";
 const leftOutError = () =>
   new BlockDbError(
     "EntriesLeftOut",
-    "a verified list for this author could lack changes, because it leaves out entries by 'several users' or with several references: ask without the author",
+    "a verified list for this author could lack changes, because it leaves out entries by 'several users', with an overruled user or with several references: ask without the author",
   );
 
 /**
@@ -40,7 +40,7 @@ const leftOutError = () =>
  */
 function isLeftOut(author, wanted) {
   const [{ principal, onBehalfOf, reference = "" }, asked] = [parseAuthor(author), parseAuthor(wanted)];
-  const several = onBehalfOf === "several users";
+  const several = onBehalfOf === "several users" || reference.startsWith("overrules another user");
   if (!(several || reference.includes("| also "))) {
     return false;
   }

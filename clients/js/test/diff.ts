@@ -133,6 +133,9 @@ describe("diff", { timeout: 240_000, concurrency: true }, () => {
       assert.deepEqual(await all(db.diff({ table, author: "/ann#T-3" })), []);
       assert.deepEqual(await all(db.diff({ table, author: "ann", kinds: ["deleted"] })), []);
     }
+    await plain.put("4", "v", { table, onBehalfOf: "cy", reference: "overrules another user | also T-3" });
+    const proved = new BlockDb(silent.url, { keys, proved: true });
+    await assert.rejects(all(proved.diff({ table, author: "/ann#T-3" })), { code: "EntriesLeftOut" });
   });
 
   test("a server can hide a change only from a list that is its word", async (context) => {

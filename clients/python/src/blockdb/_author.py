@@ -58,7 +58,8 @@ class Author:
 
 def is_left_out(author: Author, wanted: str) -> bool:
     """Whether a search misses an author of several users or references, which may include the wanted ones."""
-    asked, several, reference = Author.parse(wanted), author.on_behalf_of == "several users", author.reference or ""
+    asked, reference = Author.parse(wanted), author.reference or ""
+    several = author.on_behalf_of == "several users" or reference.startswith("overrules another user")
     if author.matches(wanted) or not (several or "| also " in reference):
         return False
     if asked.on_behalf_of is None:

@@ -20,8 +20,8 @@ from .errors import RefusedError, UnprovedError
 EVENTS_MAX = 100
 _LEFT_OUT_WARNING = "The filter leaves out entries "
 _LEFT_OUT_ERROR = (
-    "a verified list for this author could lack changes, because it leaves out entries by 'several users'"
-    " or with several references: ask without the author"
+    "a verified list for this author could lack changes, because it leaves out entries by 'several users',"
+    " with an overruled user or with several references: ask without the author"
 )
 
 

@@ -124,6 +124,12 @@ class SeveralUsersTest {
         check("6 [users]", a.by("/ann"));
         from = afterwards;
         check("6 []", a.by("/ann"));
+
+        put(A, "overruled", "{}", "cy", "overrules another user");
+        now = Task.await(node.store().read(ReadPoint.NOW));
+        check("0 [another]", a.by("bob"));
+        check("0 []", a.by("/bob#T-1"));
+        check("1 []", a.by("cy"));
     }
 
     private void put(TableName table, String key, String value, String user, String reference) throws IOException {
@@ -185,7 +191,7 @@ class SeveralUsersTest {
 
     private static List<String> topics(SearchNotes notes) {
         return notes.warnings().stream()
-                .map(text -> text.replaceFirst(".*?several (\\w+).*", "$1"))
+                .map(text -> text.replaceFirst(".*?(?:several|overrules) (\\w+).*", "$1"))
                 .toList();
     }
 }

@@ -13,6 +13,9 @@ public final class JointAuthors {
     /** The end user that the command follow records for several. */
     public static final String SEVERAL_USERS = "several users";
 
+    /** The reference begins with this if the application's message has won over another user of the setting. */
+    private static final String OVERRULES = "overrules another user";
+
     /** Verifying clients know these warnings by their first words, so those must not change. */
     public static final String WARNING_START = "The filter leaves out entries ";
 
@@ -20,6 +23,10 @@ public final class JointAuthors {
             + "by 'several users', which may include this user's changes. Ask without the author, or with"
             + " --author 'several users'. A 'log' of all tables also shows each transaction's xid, and"
             + " 'follow --show XID' prints each row's users.";
+    private static final String OVERRULED_WARNING = WARNING_START
+            + "whose author overrules another user, who may be this one. Ask without the author."
+            + " \"log --reference 'overrules another user'\" lists them with each transaction's xid, and"
+            + " 'follow --show XID' prints the overruled users.";
     private static final String REFERENCES_WARNING = WARNING_START
             + "with several references, which may include this one. Search without the reference."
             + " 'follow --show XID' prints all references of a transaction.";
@@ -39,7 +46,7 @@ public final class JointAuthors {
      * @param words those that the reference must have; empty for any
      */
     public static @Nullable String warning(String recorded, List<String> authors, String words) {
-        if (!recorded.contains(SEVERAL_USERS) && !recorded.contains(ALSO)) {
+        if (!recorded.contains(SEVERAL_USERS) && !recorded.contains(ALSO) && !recorded.contains(OVERRULES)) {
             return null;
         }
         Author author = Author.parse(recorded);
@@ -51,23 +58,24 @@ public final class JointAuthors {
         if (authors.isEmpty() || authors.stream().anyMatch(author::matches)) {
             return REFERENCES_WARNING;
         }
+        String ofUsers = author.endUser().equals(SEVERAL_USERS) ? USERS_WARNING : OVERRULED_WARNING;
         for (String text : authors) {
             Author asked = Author.parse(text);
             // A login name may have / and #. So /eve#EXT#@corp.example may be one name, without a reference.
             boolean mayBeName =
                     asked.hasEndUser() ? asked.reference().contains("#") : !text.isEmpty() && !Principal.isId(text);
             if (mayBeName && isOfSeveral(author)) {
-                return USERS_WARNING;
+                return ofUsers;
             }
             if (asked.hasEndUser() && mayInclude(author, asked)) {
-                return asked.endUser().equals(author.endUser()) ? REFERENCES_WARNING : USERS_WARNING;
+                return asked.endUser().equals(author.endUser()) ? REFERENCES_WARNING : ofUsers;
             }
         }
         return null;
     }
 
     private static boolean isOfSeveral(Author author) {
-        return author.endUser().equals(SEVERAL_USERS);
+        return author.endUser().equals(SEVERAL_USERS) || author.reference().startsWith(OVERRULES);
     }
 
     private static boolean mayInclude(Author author, Author asked) {

@@ -146,6 +146,14 @@ public record FollowState(
                 .after(Part.GAP, cause);
     }
 
+    /** Whether the last incident is a gap with this cause, and no table has been compared since. */
+    public boolean isInGap(String cause) {
+        String last = incidents.isEmpty() ? "" : incidents.get(incidents.size() - 1);
+        return last.startsWith(Part.GAP)
+                && last.endsWith(": " + cause)
+                && followed().stream().allMatch(name -> table(name).doubt() != null);
+    }
+
     /** Adds an incident. Repairs are forgotten first, so that they hide no gap. */
     public FollowState after(String kind, String what) {
         List<String> newest = new ArrayList<>(incidents);

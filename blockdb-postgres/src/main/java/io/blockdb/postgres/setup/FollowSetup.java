@@ -87,6 +87,11 @@ public record FollowSetup(Source source, LedgerWriter writer, TableAdmission adm
         }
         if (gaps.isEmpty()) {
             writer.store(position.with(state));
+        } else if (unreadable != null
+                && new Publication(source).dropped().problem().equals(unreadable)
+                && position.state().isInGap(unreadable)) {
+            // The slot has now been read up to the drop. The log is the same, so the keys need no new epoch.
+            writer.store(position.restartedAt(0).with(state));
         } else {
             Position start = unreadable != null
                     ? position.restartedAt(0)

@@ -90,6 +90,42 @@ class FollowFailoverTest extends FollowFixture {
 
     @Test
     @Tag("full")
+    void aRunningFollowerAndMirrorWaitWhileThereAreTwoPrimaries() throws Exception {
+        try (PostgresProcess former = postgres) {
+            PostgresProcess standby = standbyWithoutSlot();
+            String both = address(former, standby);
+            switchTo(standby);
+            sync("t");
+            try (RunningCommand follower = new RunningCommand(cli, "follow " + both + " --failover");
+                    RunningCommand mirror = new RunningCommand(cli, "mirror -t public.t --to " + both)) {
+                update("ann");
+                awaitMirrored(mirror, "ann");
+                former.start();
+                query(
+                        "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = 'postgres' AND pid <> pg_backend_pid()");
+                follower.awaitMessage("expected one primary");
+                update("bob");
+                mirror.awaitMessage("expected one primary");
+                assertEquals(1, recorded("commit").size());
+                former.stop();
+                awaitMirrored(mirror, "bob");
+            }
+            has("\"user\":\"bob\"", lastChange());
+            assertEquals(List.of(), recorded("gap"));
+            query("DROP SCHEMA blockdb CASCADE");
+        }
+    }
+
+    private void awaitMirrored(RunningCommand mirror, String value) {
+        String table = "blockdb.\"_public.t_entries\"";
+        mirror.await(
+                value + " in the mirror",
+                () -> query("SELECT to_regclass('" + table + "') IS NOT NULL").equals("t")
+                        && query("SELECT _value::text FROM " + table).contains(value));
+    }
+
+    @Test
+    @Tag("full")
     void aSwitchBackMeetsTheOldSlot() throws Exception {
         PostgresProcess first = postgres;
         try (PostgresProcess second = standbyWithoutSlot()) {

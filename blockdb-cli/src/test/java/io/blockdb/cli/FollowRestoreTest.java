@@ -163,6 +163,24 @@ class FollowRestoreTest extends FollowFixture {
     }
 
     @Test
+    void eachRestoreInPlaceRecordsOneGap() throws Exception {
+        sync("t");
+        String dump = dump("--no-owner");
+        for (int restores = 1; restores <= 2; restores++) {
+            query("UPDATE t SET v = 'undone' WHERE id = 1");
+            postgres.client("pg_restore", "--clean", "--if-exists", dump, "-d");
+            once("--repair");
+            List<String> gaps = recorded("gap");
+            assertEquals(
+                    restores,
+                    gaps.stream().filter(gap -> gap.contains("publication")).count(),
+                    gaps::toString);
+            says(0, "✓", follow("--check"));
+        }
+        assertEquals(2, recorded("commit").size());
+    }
+
+    @Test
     void aRecordedColumnThatTakesAnExcludedNameIsReported() throws Exception {
         once("-t users " + EXCLUSION);
         alter("RENAME nick TO x; RENAME illness TO nick; RENAME x TO illness");

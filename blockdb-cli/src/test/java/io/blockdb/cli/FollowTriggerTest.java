@@ -120,7 +120,13 @@ class FollowTriggerTest extends FollowFixture {
         says(0, "name different users", follow("--once"));
         sync("t");
         assertEquals(
-                List.of("/bob#database login", "/eve%23EXT%23", BY_HAND, "/cy", BY_HAND, "/several users"),
+                List.of(
+                        "/bob#database login",
+                        "/eve%23EXT%23",
+                        BY_HAND,
+                        "/cy#overrules another user",
+                        BY_HAND,
+                        "/several users"),
                 authors("t", 1));
         recorded("commit").stream().skip(1).forEach(record -> has("\"logins\":[\"ann\"]", record));
         List<String> overruled = recorded("commit").stream()
@@ -128,12 +134,60 @@ class FollowTriggerTest extends FollowFixture {
                 .toList();
         assertEquals(1, overruled.size());
         says(0, "overruled_users: [\"overruled\"]", follow("--show " + xid));
-        String shown =
-                follow("--show " + query("SELECT xmin FROM t WHERE id = 1")).out();
+        says(1, "whose author overrules another user", cli.run("log", "--author", "overruled"));
+        says(0, "\"xid\":" + xid, cli.run("log", "--reference", "overrules another user"));
+        String shown = shown("t", 1);
         has("users: 'ann (database login)'\n-{\"id\":2", shown);
         has("users: 'ann'\n-v", shown);
         says(0, "bob", cli.run("find", "postgres_transactions", "--where", "logins = \"bob\""));
         says(0, "found 1 entry", cli.run("log", "--author", "bob", "--reference", "database login"));
+    }
+
+    private String shown(String table, int id) throws Exception {
+        return follow("--show " + query("SELECT xmin FROM " + table + " WHERE id = " + id))
+                .out();
+    }
+
+    @Test
+    void aChangeWithoutItsTriggerHasAnUnknownUser() throws Exception {
+        query("CREATE TABLE u (id int PRIMARY KEY); CREATE TABLE p (id int PRIMARY KEY) PARTITION BY LIST (id)");
+        says(0, "Recorded", follow("--once --authors --schema public"));
+        query("ALTER TABLE u DISABLE TRIGGER ALL; CREATE TABLE fresh PARTITION OF p DEFAULT");
+        for (String table : List.of("u", "fresh")) {
+            String edits = "BEGIN;" + set("bob") + "UPDATE t SET v = v || '!' WHERE id = %d;" + set("carl")
+                    + "INSERT INTO " + table + " VALUES (%<d); COMMIT";
+            query(edits.formatted(1));
+            query(edits.formatted(99));
+        }
+        query("BEGIN;" + set("bob") + "DELETE FROM t WHERE id = 2; CREATE TABLE late (id int PRIMARY KEY);"
+                + set("carl") + "INSERT INTO late VALUES (1); COMMIT");
+        says(0, "the user of a change is unknown", follow("--once"));
+        for (String table : List.of("u", "p")) {
+            assertEquals(List.of("/several users"), authors(table, 1));
+            has("users: 'bob'\n-v", shown(table, 1));
+            has("users: (unknown)\n+{\"id\":1}", shown(table, 1));
+            assertEquals(List.of(), authors(table, 99));
+            has("users: (unknown)", shown(table, 99));
+        }
+        assertEquals(1, history(client, "public.late", "1").size());
+        assertEquals(List.of(), authors("late", 1));
+        says(1, "leaves out entries", cli.run("log", "--author", "carl"));
+    }
+
+    @Test
+    void onlyAUserWhoChangesARowCounts() throws Exception {
+        query("CREATE TABLE p (id int PRIMARY KEY) PARTITION BY LIST (id); CREATE TABLE gone PARTITION OF p DEFAULT");
+        says(0, "Recorded", follow("--once --authors -t t -t p"));
+        String nothing = "DELETE FROM t WHERE false;";
+        query("BEGIN;" + nothing + set("bob")
+                + "WITH moved AS (DELETE FROM t WHERE id < 3 RETURNING id) INSERT INTO gone TABLE moved;"
+                + set("carl") + nothing + "COMMIT");
+        query("BEGIN;" + set("bob") + nothing + set("cy") + HistoryOracle.by("cy") + "DELETE FROM t; COMMIT");
+        query("DROP TABLE gone");
+        sync("t", "p");
+        assertEquals(List.of("/bob"), authors("t", 2));
+        assertEquals(List.of("/bob"), authors("p", 2));
+        assertEquals(List.of("/cy"), authors("t", 3));
     }
 
     @Test
@@ -185,7 +239,10 @@ class FollowTriggerTest extends FollowFixture {
         }
         query("ALTER TABLE t DISABLE TRIGGER ALL");
         says(0, "public.t is disabled", follow("--once"));
-        says(0, "public.t is disabled", follow("--check"));
+        says(1, "public.t is disabled", follow("--check"));
+        query("CREATE TABLE u (id int PRIMARY KEY)");
+        sync("u");
+        says(0, "✓", follow("--check -t u"));
         says(2, "takes no table", follow("--remove --authors -t t"));
         says(0, "No table has", follow("--remove --authors"));
         query("DELETE FROM t");

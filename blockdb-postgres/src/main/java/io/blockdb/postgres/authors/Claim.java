@@ -15,8 +15,10 @@ import org.jspecify.annotations.Nullable;
  * @param reference empty if it has none
  * @param kind what the user is
  * @param login the database login; empty unless the trigger has sent the message
+ * @param table the id of the table whose trigger has sent it, or 0
+ * @param root the id of the top of that table's partitions, or 0
  */
-public record Claim(@Nullable String user, String reference, Kind kind, String login) {
+public record Claim(@Nullable String user, String reference, Kind kind, String login, long table, long root) {
 
     /** Users of different kinds are different users, even with one name. */
     public enum Kind {
@@ -31,7 +33,8 @@ public record Claim(@Nullable String user, String reference, Kind kind, String l
     /** How a record lists a user whose name cannot be read. */
     private static final String UNREADABLE = "#unreadable";
 
-    private static final Pattern OF_TRIGGER = Pattern.compile("(?s)(?:(\\w{1,63})|\"((?:[^\"]|\"\"){1,63})\") (.*)");
+    private static final Pattern OF_TRIGGER =
+            Pattern.compile("(?s)(\\d{1,10}),(\\d{1,10})? (?:(\\w{1,63})|\"((?:[^\"]|\"\"){1,63})\") (.*)");
 
     private static final JsonFactory JSON = JsonFactory.builder()
             .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
@@ -66,21 +69,29 @@ public record Claim(@Nullable String user, String reference, Kind kind, String l
                 kind = user == null || user.isEmpty() ? Kind.UNREADABLE : kind;
             }
         }
-        return new Claim(kind == Kind.UNREADABLE ? UNREADABLE : user, reference, kind, "");
+        return new Claim(kind == Kind.UNREADABLE ? UNREADABLE : user, reference, kind, "", 0, 0);
     }
 
-    /** The message has the login as an identifier of SQL, a space, and the user if there is one. Only a false one has another form. */
+    /** The message is {@code TABLE,ROOT LOGIN USER}, with the login as an identifier of SQL. Only a false one has another form. */
     public static Claim ofTrigger(String message) {
         Matcher parts = OF_TRIGGER.matcher(message);
         if (!parts.matches()) {
-            return new Claim(UNREADABLE, "", Kind.UNREADABLE, UNREADABLE);
+            return new Claim(UNREADABLE, "", Kind.UNREADABLE, UNREADABLE, 0, 0);
         }
-        String login = parts.group(1) != null ? parts.group(1) : parts.group(2).replace("\"\"", "\"");
-        String user = parts.group(3);
-        return user.isEmpty() ? new Claim(login, "", Kind.LOGIN, login) : new Claim(user, "", Kind.USER, login);
+        long table = Long.parseLong(parts.group(1));
+        long root = parts.group(2) == null ? 0 : Long.parseLong(parts.group(2));
+        String login = parts.group(3) != null ? parts.group(3) : parts.group(4).replace("\"\"", "\"");
+        String user = parts.group(5);
+        return user.isEmpty()
+                ? new Claim(login, "", Kind.LOGIN, login, table, root)
+                : new Claim(user, "", Kind.USER, login, table, root);
     }
 
-    boolean fromTrigger() {
+    public boolean hasUserOf(Claim other) {
+        return identity().equals(other.identity());
+    }
+
+    public boolean fromTrigger() {
         return !login.isEmpty();
     }
 

@@ -10,14 +10,14 @@ import java.io.IOException;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.StringJoiner;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The messages of the part that is being built, and in a transaction of several users the rows of each.
+ * The messages of the part that is being built, and in a transaction of several or unknown users the rows of each.
  *
  * <p>A change belongs to the user who was named last before it. If the application seems to name its users late, the change is
  * listed under the next one too, because the log does not say which of them is meant.
@@ -32,6 +32,7 @@ public final class PartClaims {
     private static final int WEIGHT_OF_OBJECTS = 64;
 
     private final TransactionAuthor author;
+    private final boolean expectsTrigger;
     private final Set<String> messages = new LinkedHashSet<>();
     private final Map<Claim.Identity, Set<Row>> rowsByUser = new LinkedHashMap<>();
     private final Set<Row> awaitingName = new LinkedHashSet<>();
@@ -44,33 +45,44 @@ public final class PartClaims {
 
     private record Row(TableName table, String key) {}
 
-    public PartClaims(TransactionAuthor author) {
+    /** @param expectsTrigger whether each change should have a user, so that the record must list those without one */
+    public PartClaims(TransactionAuthor author, boolean expectsTrigger) {
         this.author = author;
+        this.expectsTrigger = expectsTrigger;
     }
 
-    /** Lets a claim apply to the next changes. */
+    /** Lets the trigger's login, or the application's user, apply to the next changes. */
     public void name(Claim claim) {
-        if (!claim.login().isEmpty()) {
+        if (claim.fromTrigger()) {
             login = claim.login();
             keepLogin();
-        }
-        if (author.overrules(claim) && !claim.identity().equals(user)) {
-            String name = claim.identity().name();
-            weight += overruled.add(name) ? weightOf(name) : 0;
-        }
-        if (claim.user() != null && claim.fromTrigger() == author.comesFromTrigger()) {
+        } else if (claim.user() != null && !author.comesFromTrigger()) {
             user = claim.identity();
             awaitingName.forEach(row -> rowsOf(user).add(row));
             awaitingName.clear();
         }
     }
 
-    /** Leaves the logins and overruled users so far out of this part. */
-    public void forgetTriggerNames() {
-        for (Set<String> names : List.of(logins, overruled)) {
-            names.forEach(each -> weight -= weightOf(each));
-            names.clear();
+    /** @param ofTrigger the trigger's message for the next change; null if there is none */
+    public void nameUserOfChange(@Nullable Claim ofTrigger) {
+        if (author.comesFromTrigger()) {
+            user = ofTrigger == null ? Claim.Identity.UNKNOWN : ofTrigger.identity();
+        } else if (ofTrigger != null
+                && author.overrules(ofTrigger)
+                && !ofTrigger.identity().equals(user)) {
+            String name = ofTrigger.identity().name();
+            weight += overruled.add(name) ? weightOf(name) : 0;
         }
+    }
+
+    /** Leaves the logins so far out of this part. */
+    public void forgetLogins() {
+        logins.forEach(each -> weight -= weightOf(each));
+        logins.clear();
+    }
+
+    private boolean listsUsers() {
+        return author.hasSeveralUsers() || (expectsTrigger && author.hasUnknownUser());
     }
 
     private void keepLogin() {
@@ -85,7 +97,7 @@ public final class PartClaims {
 
     /** @param keyWeight at least twice the bytes of the key in JSON */
     public void changed(TableName table, String key, int keyWeight) {
-        if (author.hasSeveralUsers()) {
+        if (listsUsers()) {
             Row row = new Row(table, key);
             int more = keyWeight + WEIGHT_OF_BYTE * table.toString().getBytes(UTF_8).length;
             weight += rowsOf(user).add(row) ? more : 0;
@@ -117,7 +129,7 @@ public final class PartClaims {
         if (messages.size() > 1) {
             fields.put("messages", "[" + String.join(",", messages) + "]");
         }
-        if (author.hasSeveralUsers()) {
+        if (listsUsers()) {
             StringJoiner users = new StringJoiner(",", "[", "]");
             rowsByUser.forEach((name, rows) ->
                     users.add(new String(JsonTree.write(json -> write(json, name, rows)), UTF_8)));

@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The author that all messages of a transaction give together. Its memory does not grow with their number.
  *
- * <p>The users of the application's own messages win. Those of the trigger count only if the application names nobody.
+ * <p>The users of the application's own messages win. Those of the trigger count only if the application names nobody, and only if
+ * they have changed a row. A change for which the trigger has named nobody counts as that of a further user.
  *
  * <p>Threading: one thread at a time.
  */
@@ -24,6 +25,9 @@ public final class TransactionAuthor {
     /** The first reference of an end user that is a database login. No application can give it. */
     private static final String LOGIN = "database login";
 
+    /** The first reference if a message has won over another user of the setting. {@code JointAuthors} knows this text too. */
+    private static final String OVERRULES = "overrules another user";
+
     /** More than an author has room for. */
     private static final int REFERENCES_MAX = 16;
 
@@ -31,6 +35,9 @@ public final class TransactionAuthor {
     private final List<String> references = new ArrayList<>();
     private final Users ofApplication = new Users();
     private final Users ofTrigger = new Users();
+    private final Users ofSetting = new Users();
+    private String login = "";
+    private boolean changedWithoutTrigger;
     private boolean named;
     private boolean changed;
     private boolean changedBeforeFirstName;
@@ -52,6 +59,10 @@ public final class TransactionAuthor {
             return first.equals(Claim.Identity.UNKNOWN);
         }
 
+        boolean hasOtherThan(Claim.Identity user) {
+            return several || (!isEmpty() && !first.equals(user));
+        }
+
         boolean giveAuthor() {
             return several || (!isEmpty() && first.kind() != Claim.Kind.UNREADABLE);
         }
@@ -65,7 +76,9 @@ public final class TransactionAuthor {
     /** Takes the next message. An empty user shows where the application puts its names, but is not another user. */
     public void add(Claim claim) {
         if (claim.fromTrigger()) {
-            ofTrigger.add(claim.identity());
+            // A second login may be that of a false message, which must not get the changes.
+            ofTrigger.several |= !login.isEmpty() && !login.equals(claim.login());
+            login = claim.login();
         } else if (claim.user() != null) {
             ofApplication.add(claim.identity());
             named = true;
@@ -77,6 +90,7 @@ public final class TransactionAuthor {
                 && !references.contains(reference)
                 && !marks.matcher(reference).find()
                 && !(reference + " |").startsWith(LOGIN + " |")
+                && !reference.startsWith(OVERRULES)
                 && ifValid("anybody", reference).hasEndUser()) {
             references.add(reference);
         }
@@ -89,6 +103,23 @@ public final class TransactionAuthor {
         changedAfterLastName = true;
     }
 
+    /** @param claim the trigger's message for a change of a followed table; null if there is none */
+    public void addUserOfChange(@Nullable Claim claim) {
+        if (claim == null) {
+            changedWithoutTrigger = true;
+        } else {
+            ofTrigger.add(claim.identity());
+            if (claim.kind() == Claim.Kind.USER) {
+                ofSetting.add(claim.identity());
+            }
+        }
+        ofTrigger.several |= changedWithoutTrigger && !ofTrigger.isEmpty();
+    }
+
+    boolean hasUnknownUser() {
+        return comesFromTrigger() && changedWithoutTrigger;
+    }
+
     public boolean hasChanges() {
         return changed;
     }
@@ -97,12 +128,9 @@ public final class TransactionAuthor {
         return !ofApplication.giveAuthor();
     }
 
-    /** Whether a claim has a value of the setting, and the application's messages give another author. */
+    /** Whether a message of the trigger has a value of the setting that is not the application's first user. */
     boolean overrules(Claim claim) {
-        return claim.fromTrigger()
-                && claim.kind() == Claim.Kind.USER
-                && !comesFromTrigger()
-                && !claim.identity().equals(ofApplication.first);
+        return claim.kind() == Claim.Kind.USER && !claim.identity().equals(ofApplication.first);
     }
 
     private Users users() {
@@ -132,6 +160,8 @@ public final class TransactionAuthor {
         List<String> all = new ArrayList<>(references);
         if (!users.several && users.first.kind() == Claim.Kind.LOGIN) {
             all.add(0, LOGIN);
+        } else if (!users.several && ofSetting.hasOtherThan(users.first)) {
+            all.add(0, OVERRULES);
         }
         String end = mark.isEmpty() ? "" : " | " + mark;
         for (int count = all.size(); count > 0; count--) {

@@ -3,8 +3,10 @@ package io.blockdb.postgres.changes;
 import io.blockdb.base.Author;
 import io.blockdb.base.TableName;
 import io.blockdb.base.TimeText;
+import io.blockdb.postgres.authors.Claim;
 import io.blockdb.postgres.authors.PartClaims;
 import io.blockdb.postgres.authors.TransactionAuthor;
+import io.blockdb.postgres.columns.FollowOption;
 import io.blockdb.postgres.records.Doubt;
 import io.blockdb.postgres.records.Notes;
 import io.blockdb.postgres.records.Part;
@@ -19,6 +21,7 @@ import io.blockdb.postgres.rows.RowFormat;
 import io.blockdb.postgres.source.JsonText;
 import io.blockdb.text.WriteLimits;
 import java.io.IOException;
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -67,7 +70,9 @@ final class SourceTransaction {
     private final Set<TableName> deferrable = new HashSet<>();
     private final Map<RowKey, RowWrite> corrections = new LinkedHashMap<>();
     private final TransactionAuthor authors = new TransactionAuthor(IMITATION);
-    private final PartClaims claims = new PartClaims(authors);
+    private final PartClaims claims;
+    private final TriggerScope previewScope;
+    private final TriggerScope scope;
     private int correctionsWeight;
     private NetEffect effect = new NetEffect();
     private Doubt.@Nullable Mark mark;
@@ -78,7 +83,7 @@ final class SourceTransaction {
     /** The origin of the row that the last change has deleted from a partitioned table. */
     private @Nullable RowKey justDeleted;
 
-    SourceTransaction(LogMessage.Begin begin, Position position, RowJudge judge) {
+    SourceTransaction(LogMessage.Begin begin, Position position, RowJudge judge, TableFamilies families) {
         this.begin = begin;
         this.start = position.dated(begin.micros());
         this.judge = judge;
@@ -86,14 +91,30 @@ final class SourceTransaction {
         store = judge.store();
         resumed = Objects.requireNonNullElse(position.partial(), new Position.Partial(0, 0, false));
         written = resumed;
+        claims = new PartClaims(authors, store.state().has(FollowOption.AUTHORS));
+        previewScope = new TriggerScope(families);
+        scope = new TriggerScope(families);
     }
 
     /** Takes each message of the transaction before any of them is applied. */
-    void preview(LogMessage message) {
+    void preview(LogMessage message) throws SQLException {
         if (message instanceof LogMessage.Context context) {
-            authors.add(context.claim());
-        } else if (message instanceof LogMessage.Change || message instanceof LogMessage.Truncate) {
-            authors.addChange();
+            Claim claim = context.claim();
+            authors.add(claim);
+            previewScope.add(claim);
+        } else if (message instanceof LogMessage.Change change) {
+            previewChange(change.relation());
+        } else if (message instanceof LogMessage.Truncate truncate) {
+            for (long relation : truncate.relations()) {
+                previewChange(relation);
+            }
+        }
+    }
+
+    private void previewChange(long relation) throws SQLException {
+        authors.addChange();
+        if (watcher.nameOf(relation) != null) {
+            authors.addUserOfChange(previewScope.claimFor(relation));
         }
     }
 
@@ -103,18 +124,25 @@ final class SourceTransaction {
         }
         if (changes < resumed.changes() && context.fromTrigger() && claims.weight() >= REPEATED_MESSAGES_WEIGHT_MAX) {
             // The ledger has these logins already. A part that ended here would set the position back.
-            claims.forgetTriggerNames();
+            claims.forgetLogins();
         }
         if (!effect.hasWeightLeft(claims.weight())) {
             endPart(changes);
         }
-        claims.name(context.claim());
+        Claim claim = context.claim();
+        claims.name(claim);
+        scope.add(claim);
         // Release 0.4.0 kept only the last message of a part. So a resumed transaction repeats those of its earlier
         // parts.
         if (!context.fromTrigger()
                 && (changes >= resumed.changes() || claims.weight() < REPEATED_MESSAGES_WEIGHT_MAX)) {
             claims.keep(JsonText.normalize(context.text()));
         }
+    }
+
+    /** Call it before each change that is applied. */
+    void findUser(long relation) throws SQLException {
+        claims.nameUserOfChange(scope.claimFor(relation));
     }
 
     /** Lists a key under the present user. The part must have room for the change. */

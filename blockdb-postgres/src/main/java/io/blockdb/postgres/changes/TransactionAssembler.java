@@ -10,6 +10,7 @@ import io.blockdb.postgres.rows.Cell;
 import io.blockdb.postgres.rows.ChangeStream;
 import io.blockdb.postgres.rows.LogMessage;
 import io.blockdb.postgres.rows.RowFormat;
+import io.blockdb.postgres.source.AuthorTrigger;
 import io.blockdb.postgres.source.FollowException;
 import io.blockdb.postgres.source.Source;
 import java.io.Closeable;
@@ -43,6 +44,7 @@ public final class TransactionAssembler implements Closeable {
     private final StampWatcher watcher;
     private final RelationDecoder decoder;
     private final RowJudge judge;
+    private final TableFamilies families;
     private final RowStore store;
     private final long until;
     private final Deque<LogMessage> ahead = new ArrayDeque<>();
@@ -74,6 +76,7 @@ public final class TransactionAssembler implements Closeable {
         this.watcher = watcher;
         this.decoder = new RelationDecoder(source, watcher, store, secret);
         this.judge = new RowJudge(watcher, store, this::upcomingKeys);
+        this.families = new TableFamilies(new AuthorTrigger(source));
         this.store = store;
         this.until = until;
         position = store.position();
@@ -115,7 +118,9 @@ public final class TransactionAssembler implements Closeable {
             for (LogMessage next = poll(stream, millis); next != null; next = poll(stream, 0)) {
                 ahead.add(next);
                 weight += next.weight();
-                if (ahead.size() == AHEAD_MESSAGES_MAX || weight > AHEAD_WEIGHT_MAX) {
+                // A failure must wait until these are applied, because a repair then gives up the slot.
+                boolean more = spool != null || stream.hasMessage();
+                if (!more || ahead.size() == AHEAD_MESSAGES_MAX || weight > AHEAD_WEIGHT_MAX) {
                     break;
                 }
             }
@@ -139,7 +144,8 @@ public final class TransactionAssembler implements Closeable {
         return next;
     }
 
-    private void preview(SourceTransaction begun) {
+    private void preview(SourceTransaction begun) throws SQLException {
+        families.forgetOld();
         for (LogMessage next : ahead) {
             if (next instanceof LogMessage.Commit) {
                 return;
@@ -163,7 +169,8 @@ public final class TransactionAssembler implements Closeable {
             begin = next;
             recognised |= position.partial() != null && next.equals(position.last());
             reach(next.lsn());
-            transaction = recognised && next.lsn() < until ? new SourceTransaction(next, position, judge) : null;
+            transaction =
+                    recognised && next.lsn() < until ? new SourceTransaction(next, position, judge, families) : null;
             if (transaction != null) {
                 preview(transaction);
             }
@@ -221,6 +228,7 @@ public final class TransactionAssembler implements Closeable {
         TableName table = transaction.nextChange() ? watcher.nameOf(relation) : null;
         if (table != null) {
             watcher.awaitVisible(table, begin.xid(), this::upcomingTables);
+            transaction.findUser(relation);
         }
         return table;
     }

@@ -88,7 +88,7 @@ public final class CheckReport implements Report {
 
     @Override
     public boolean passed() {
-        return differences() == 0 && gaps.isEmpty() && !isBehind();
+        return differences() == 0 && gaps.isEmpty() && !isBehind() && triggerProblems.isEmpty();
     }
 
     private boolean hasChangedEvent() {
@@ -164,7 +164,9 @@ public final class CheckReport implements Report {
                             : ". The check took " + CountFormat.format(fromLog, "change")
                                     + " from the log, which the follower has recorded since");
         } else if (differences() == 0 && gaps.isEmpty()) {
-            return "✗ The ledger is behind, and otherwise matches. Let the follower catch up";
+            return isBehind()
+                    ? "✗ The ledger is behind, and otherwise matches. Let the follower catch up"
+                    : "✗ The rows match, but changes may lack their authors. Run follow with --authors, or let an admin correct the trigger";
         } else if (differences() == 0) {
             return "✗ The rows match, but the history may lack changes. --repair records that";
         } else {

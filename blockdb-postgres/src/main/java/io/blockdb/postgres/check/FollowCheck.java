@@ -35,6 +35,7 @@ import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -173,6 +174,8 @@ public record FollowCheck(Source source, LedgerServer server, HashSecret secret,
                         progress.showBacklog(overlay.changes());
                     }
                 }
+                List<Long> withTrigger = new ArrayList<>(overlay.state().oidsWithTrigger());
+                withTrigger.retainAll(Set.copyOf(overlay.state().oids(wanted)));
                 CheckReport report = new CheckReport(
                         tables,
                         watcher.gaps(),
@@ -180,7 +183,7 @@ public record FollowCheck(Source source, LedgerServer server, HashSecret secret,
                         overlay,
                         source.isFollowerRunning(),
                         new SchemaTables(source).survey(overlay.state()),
-                        new AuthorTrigger(source).problems(overlay.state().oidsWithTrigger()));
+                        new AuthorTrigger(source).problems(withTrigger));
                 for (Map.Entry<TableName, SourceTable> table : tables.entrySet()) {
                     if (!compare(table.getKey(), table.getValue(), snapshot, overlay, report)) {
                         return null;

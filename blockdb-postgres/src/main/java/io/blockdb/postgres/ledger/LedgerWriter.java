@@ -206,6 +206,8 @@ public final class LedgerWriter implements RowStore {
         if (!part.author().hasEndUser() && part.details().containsKey("context")) {
             progress.warnOnce("a message names no valid user, so it is only in '" + name.transactions()
                     + "': expected JSON whose \"user\" is a text or a number");
+        } else if (!part.author().hasEndUser() && part.details().containsKey("users")) {
+            progress.warnOnce("the user of a change is unknown, because its table had no working author trigger then");
         } else if (part.details().containsKey("users")) {
             progress.warnOnce("a transaction names several users, so none of them is its author. --show XID prints each"
                     + " row's users. A search by author on a server of 0.4.0 or older misses such transactions");

@@ -108,6 +108,7 @@ final class OwnRecords {
     private static boolean isRoutine(Part part, Notes notes) {
         return (part.kind().equals(Part.COMMIT) || part.kind().equals(Part.COPY))
                 && !part.details().containsKey("users")
+                && !part.details().containsKey("overruled_users")
                 && (notes.keys().isEmpty()
                         || (part.author().hasEndUser() && notes.keys().keySet().equals(Set.of(Notes.Kind.DOUBTFUL))));
     }

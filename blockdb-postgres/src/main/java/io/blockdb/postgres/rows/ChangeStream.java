@@ -95,7 +95,7 @@ public final class ChangeStream implements AutoCloseable {
         reader.start();
     }
 
-    /** The next message, or null if none comes in this time. */
+    /** The next message, or null if none comes in this time. A failure is thrown after all messages before it. */
     public @Nullable LogMessage poll(long millis) throws IOException, SQLException {
         if (!polled) {
             polled = true;
@@ -114,14 +114,19 @@ public final class ChangeStream implements AutoCloseable {
             Thread.currentThread().interrupt();
             throw new CancellationException();
         }
-        if (failure instanceof SQLException known) {
+        if (failure == null || hasMessage()) {
+            return null;
+        } else if (failure instanceof SQLException known) {
             throw known;
         } else if (failure instanceof IOException known) {
             throw known;
-        } else if (failure != null) {
-            throw new IllegalStateException(failure);
         }
-        return null;
+        throw new IllegalStateException(failure);
+    }
+
+    /** Whether the next poll returns a message, and so throws no failure of the stream. */
+    public boolean hasMessage() {
+        return !queue.isEmpty();
     }
 
     /** Lets PostgreSQL forget all commits before an LSN. */
@@ -172,7 +177,7 @@ public final class ChangeStream implements AutoCloseable {
         }
     }
 
-    /** The trigger sends its message for each statement, and mostly the same one. */
+    /** The trigger sends its message for each statement, and often the same one. */
     private boolean isRepeated(LogMessage message) {
         boolean repeated = message.equals(lastOfTrigger);
         if (message instanceof LogMessage.Begin) {

@@ -9,13 +9,14 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The statement trigger that sends the login and the setting {@code blockdb.user} to the log. The trigger and the schema of its
+ * The statement trigger that sends its table, the login and the setting {@code blockdb.user} to the log. The trigger and the schema of its
  * function have the name of the follower's slot.
  *
  * <p>A statement fires only the triggers of the table that it names. So each partition and each parent of a followed table gets one.
@@ -32,11 +33,14 @@ public record AuthorTrigger(Source source) {
      *
      * <p>PostgreSQL prepares each expression again for each table and transaction. So the message is no JSON, and the result is NEW,
      * which is null here and needs no expression.
+     *
+     * <p>The log has a partition's rows under its root. The message names that root, because the partition may be gone when it is read.
      */
     private static final String BODY = "DECLARE sent pg_catalog.pg_lsn; BEGIN"
             + " IF pg_catalog.has_function_privilege(3577::pg_catalog.oid, 'EXECUTE') THEN"
             + " sent := pg_catalog.pg_logical_emit_message(true, '" + PREFIX + "', pg_catalog.format("
-            + "'%I %s', SESSION_USER, pg_catalog.current_setting('blockdb.user', true)));"
+            + "'%s,%s %I %s', TG_RELID, pg_catalog.pg_partition_root(TG_RELID)::pg_catalog.oid,"
+            + " SESSION_USER, pg_catalog.current_setting('blockdb.user', true)));"
             + " END IF; RETURN NEW; END";
 
     /** The application's statements queue behind one that waits for a table. */
@@ -99,6 +103,13 @@ public record AuthorTrigger(Source source) {
 
     private String function() {
         return name() + ".name_author()";
+    }
+
+    /** The ids of the tables whose statements can change the rows of this one: itself, its partitions and its parents. */
+    public Set<Long> familyOf(long oid) throws SQLException {
+        return source.sql().run(FAMILY + "TABLE family", array(List.of(oid))).stream()
+                .map(row -> Long.valueOf(row.get(0)))
+                .collect(Collectors.toSet());
     }
 
     /** Why changes of the tables with these ids may lack their author. The statements must run in this order. */

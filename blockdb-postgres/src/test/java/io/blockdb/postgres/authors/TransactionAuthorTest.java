@@ -14,10 +14,13 @@ class TransactionAuthorTest {
         TransactionAuthor author = new TransactionAuthor(Pattern.compile("marked"));
         for (String message : messages) {
             String text = message.replace('\'', '"');
-            author.add(
-                    text.startsWith(TRIGGER)
-                            ? Claim.ofTrigger(text.substring(TRIGGER.length()))
-                            : Claim.ofApplication(text));
+            if (text.startsWith(TRIGGER)) {
+                Claim claim = Claim.ofTrigger("7, " + text.substring(TRIGGER.length()));
+                author.add(claim);
+                author.addUserOfChange(claim);
+            } else {
+                author.add(Claim.ofApplication(text));
+            }
         }
         return author.withMark(mark).toString();
     }
@@ -67,12 +70,23 @@ class TransactionAuthorTest {
     void theMessageWinsOverTheSettingAndTheSettingOverTheLogin() {
         String login = TRIGGER + "app ";
         String setting = TRIGGER + "app bob";
-        assertEquals("/ann", author("", login, "{'user':'ann'}", setting));
+        assertEquals("/bob", author("", login, "{'user':'bob','reference':'overrules another user'}", setting));
+        assertEquals("/ann#overrules another user", author("", login, "{'user':'ann'}", setting));
         assertEquals("/bob#T-1", author("", "{'user':null,'reference':'T-1'}", setting));
         assertEquals("/app#database login | also T-1 | marked", author("marked", "{'reference':'T-1'}", login));
         assertEquals("/app#database login", author("", "{'user':", login));
         assertEquals("/several users", author("", login, TRIGGER + "app app"));
         assertEquals("/several users", author("", login, TRIGGER));
+    }
+
+    @Test
+    void aFalseMessageCannotReplaceTheLogin() {
+        TransactionAuthor author = new TransactionAuthor(Pattern.compile("marked"));
+        Claim forged = Claim.ofTrigger("7, bob ");
+        author.add(Claim.ofTrigger("7, eve "));
+        author.add(forged);
+        author.addUserOfChange(forged);
+        assertEquals("/several users", author.withMark("").toString());
     }
 
     @Test

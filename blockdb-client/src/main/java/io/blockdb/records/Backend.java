@@ -48,8 +48,11 @@ interface Backend {
     /** @param sequence null for the newest entry */
     Optional<Receipt> receipt(Key key, @Nullable Long sequence);
 
-    /** Returns true if these distinct keys of one table exist, and will survive a power failure. */
-    boolean sync(List<Key> keys);
+    /**
+     * Makes sure that these distinct keys of one table will survive a power failure. Returns the one that each shard has written last,
+     * or nothing if any key is missing.
+     */
+    List<Key> sync(List<Key> keys);
 
     /** Whether a confirmed write may be lost while a later one of this program survives, as far as the last {@link #sync} has seen. */
     boolean mayLoseWrites();

@@ -19,8 +19,10 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 
@@ -132,11 +134,18 @@ record EmbeddedBackend(BlockDb db) implements Backend {
     }
 
     @Override
-    public boolean sync(List<Key> keys) {
-        boolean written = keys.stream().allMatch(key -> find(key).isPresent());
+    public List<Key> sync(List<Key> keys) {
         return call(() -> {
+            NavigableMap<Long, Key> bySequence = new TreeMap<>();
+            for (Key key : keys) {
+                var found = db.find(tableOf(key), key.bytes());
+                if (found == null) {
+                    return List.of();
+                }
+                bySequence.put(found.sequence(), key);
+            }
             db.engine().sync();
-            return written;
+            return List.of(bySequence.lastEntry().getValue());
         });
     }
 

@@ -131,19 +131,22 @@ record Markers(Backend ledger) {
         }
     }
 
-    /** Returns once these markers are on disk, and with them their batches. */
-    void requireSynced(List<String> ids) {
-        if (!sync(ids)) {
+    /** Returns once these markers are on disk, and with them their batches. The result has the newest of each shard. */
+    List<String> requireSynced(List<String> ids) {
+        List<String> newest = sync(ids);
+        if (newest.isEmpty()) {
             throw new LedgerException(
                     Reason.UNAVAILABLE,
                     "the ledger lacks a write that it has confirmed, perhaps after a power failure",
                     null);
         }
+        return newest;
     }
 
-    /** Fails if the ledger lacks one of these markers, whose rows are deleted. */
-    void requireKept(List<String> ids) {
-        if (!ids.isEmpty() && !sync(ids)) {
+    /** Fails if the ledger lacks one of these markers, which it has synced before. Returns the newest of each shard. */
+    List<String> requireKept(List<String> ids) {
+        List<String> newest = ids.isEmpty() ? ids : sync(ids);
+        if (newest.isEmpty() && !ids.isEmpty()) {
             throw new LedgerException(
                     Reason.REFUSED,
                     "the ledger has lost transactions that were relayed to it, probably in a restore, and the outbox no longer"
@@ -151,10 +154,13 @@ record Markers(Backend ledger) {
                             + " and accept the gap in their history with: DELETE FROM blockdb_outbox_target",
                     null);
         }
+        return newest;
     }
 
-    private boolean sync(List<String> ids) {
-        return ledger.sync(ids.stream().map(Markers::key).distinct().toList());
+    private List<String> sync(List<String> ids) {
+        return ledger.sync(ids.stream().map(Markers::key).distinct().toList()).stream()
+                .map(Key::text)
+                .toList();
     }
 
     /** A value that {@code log} leaves out. */

@@ -36,9 +36,10 @@ record OutboxTable(DataSource source) {
     record Row(long seq, String id, byte[] content) {}
 
     /**
-     * The rows that a relay deleted last. A ledger that loses its end loses their markers first.
+     * What the last delete of rows has left in the source.
      *
      * @param moves how often relays have deleted rows
+     * @param ids of all rows ever deleted, the one with the newest marker in each shard. A shard that loses its end loses that first
      */
     record LastMove(long moves, List<String> ids) {}
 
@@ -176,14 +177,14 @@ record OutboxTable(DataSource source) {
     }
 
     /**
-     * Deletes the rows, and keeps their ids as the last move. It does nothing and returns false if another relay has deleted rows
+     * Deletes the rows, and keeps these ids as the last move. It does nothing and returns false if another relay has deleted rows
      * meanwhile, because those may be newer.
      */
-    boolean delete(List<Row> rows, LastMove before) {
+    boolean delete(List<Row> rows, LastMove before, List<String> ids) {
         return transact("update blockdb_outbox_target and delete from blockdb_outbox", connection -> {
             try (PreparedStatement update = connection.prepareStatement(
                     "UPDATE blockdb_outbox_target SET moves = moves + 1, last_ids = ? WHERE moves = ?")) {
-                update.setString(1, String.join(",", rows.stream().map(Row::id).toList()));
+                update.setString(1, String.join(",", ids));
                 update.setLong(2, before.moves());
                 if (update.executeUpdate() == 0) {
                     return false;

@@ -23,15 +23,19 @@ import io.blockdb.client.wire.ProofCalls;
 import io.blockdb.db.TableInfo;
 import io.blockdb.proof.ProvedEntry;
 import io.blockdb.proof.Receipt;
+import io.blockdb.proof.ShardLayout;
 import io.blockdb.records.LedgerException.Reason;
 import io.blockdb.service.Cut;
 import io.blockdb.service.ErrorCode;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -212,9 +216,12 @@ final class RemoteBackend implements Backend {
 
     /** The keys are read last, because the server may have lost them in a restart that the client's retries have hidden. */
     @Override
-    public boolean sync(List<Key> keys) {
+    public List<Key> sync(List<Key> keys) {
         return call(() -> {
-            Long height = syncedHeight();
+            Cut now = client.call(EntryCalls.tables(null, false)).cut();
+            Long height = syncedHeight(now);
+            int shards = now == null ? 1 : now.heights().size();
+            Map<Integer, NavigableMap<Long, Key>> byShard = new HashMap<>();
             TableName table = TableName.of(keys.get(0).table());
             List<byte[]> rest = keys.stream().map(Key::bytes).toList();
             while (!rest.isEmpty()) {
@@ -224,17 +231,23 @@ final class RemoteBackend implements Backend {
                                 "the server is too old for a relay: upgrade it to 0.4.0 or newer",
                                 null));
                 if (found.entries().size() < found.count()) {
-                    return false;
+                    return List.of();
+                }
+                for (var entry : found.entries()) {
+                    byte[] key = entry.revision().key();
+                    byShard.computeIfAbsent(ShardLayout.shardOf(table, key, shards), unused -> new TreeMap<>())
+                            .put(entry.revision().sequence(), new Key(table.toString(), key));
                 }
                 rest = rest.subList(found.count(), rest.size());
             }
-            return true;
+            return byShard.values().stream()
+                    .map(bySequence -> bySequence.lastEntry().getValue())
+                    .toList();
         });
     }
 
     /** Null if the server shows only what is durable. Otherwise it has to sign a checkpoint, for which it syncs. */
-    private @Nullable Long syncedHeight() {
-        Cut now = client.call(EntryCalls.tables(null, false)).cut();
+    private @Nullable Long syncedHeight(@Nullable Cut now) {
         // Shards are always in a cluster, whose log makes each write durable.
         if (now == null || now.hasShards() || syncInterval() == 0) {
             mayLoseWrites = false;

@@ -83,7 +83,7 @@ final class RowMover {
         if (!rows.oldest().isEmpty()) {
             completeUntil = decode(rows.oldest().get(0)).transaction().time();
             requireTarget();
-            requireKept(rows.before());
+            requireKept(rows.before().ids());
             List<Row> written = new ArrayList<>();
             try {
                 writeInGroups(rows.oldest(), written);
@@ -92,7 +92,7 @@ final class RowMover {
             }
         } else if (!rows.before().ids().isEmpty() && System.nanoTime() - nextIdleCheck >= 0) {
             requireTarget();
-            requireKept(rows.before());
+            requireKept(rows.before().ids());
             nextIdleCheck = System.nanoTime() + IDLE_CHECK_NANOS;
         }
         if (!rows.more()) {
@@ -119,8 +119,8 @@ final class RowMover {
     }
 
     /** After a gap, the history would show the lost changes as those of the next user. */
-    private void requireKept(LastMove last) {
-        resultOf(callers.submit(() -> markers.requireKept(last.ids())));
+    private List<String> requireKept(List<String> ids) {
+        return resultOf(callers.submit(() -> markers.requireKept(ids)));
     }
 
     private void writeInGroups(List<Row> rows, List<Row> written) {
@@ -179,16 +179,17 @@ final class RowMover {
 
     private void remove(List<Row> written, LastMove before) {
         if (!written.isEmpty()) {
-            sync(written.stream().map(Row::id).toList());
+            List<String> ids =
+                    new ArrayList<>(sync(written.stream().map(Row::id).toList()));
             // The client's retries can hide a restore since the first check, and the delete replaces these ids.
-            requireKept(before);
-            table.delete(written, before);
+            ids.addAll(before.ids());
+            table.delete(written, before, requireKept(ids));
             moved.addAndGet(written.size());
         }
     }
 
-    private void sync(List<String> ids) {
-        resultOf(callers.submit(() -> markers.requireSynced(ids)));
+    private List<String> sync(List<String> ids) {
+        return resultOf(callers.submit(() -> markers.requireSynced(ids)));
     }
 
     private static String name(Row row) {

@@ -17,6 +17,7 @@ import io.blockdb.client.BlockDbClient;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.JsonObjects;
 import io.blockdb.db.Options;
+import io.blockdb.proof.ShardLayout;
 import io.blockdb.records.LedgerException.Reason;
 import io.blockdb.testing.Directories;
 import io.blockdb.testing.Ports;
@@ -31,6 +32,7 @@ import java.sql.Savepoint;
 import java.sql.Statement;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -258,7 +260,7 @@ class OutboxTest {
 
         sql("INSERT INTO blockdb_outbox SELECT * FROM saved; ALTER TABLE blockdb_outbox ALTER seq RESTART WITH 2");
         commit("b", "after the restore");
-        assertTrue(table.delete(ofSlowRelay.subList(1, 2), table.read().before()));
+        assertTrue(table.delete(ofSlowRelay.subList(1, 2), table.read().before(), List.of()));
         move();
         assertEquals(List.of("after the restore", "before the restore"), values("b"));
         assertEquals(List.of("null"), values("a"));
@@ -367,7 +369,7 @@ class OutboxTest {
         use(TestDatabase.embedded(temp.resolve("data"), Options.defaults()));
         commit("a", "lost");
         move();
-        assertFalse(table.delete(ofSlowRelay.oldest(), ofSlowRelay.before()));
+        assertFalse(table.delete(ofSlowRelay.oldest(), ofSlowRelay.before(), List.of()));
         return backup;
     }
 
@@ -402,6 +404,38 @@ class OutboxTest {
         use(TestDatabase.embedded(temp.resolve("data"), Options.defaults()));
         move();
         assertEquals(List.of("next", "lost", "kept"), values("a"));
+    }
+
+    @Test
+    @Tag("gate")
+    void aLossIsNoticedEvenIfTheLastMoveHadOnlyAnOlderMarker() throws Exception {
+        commit("early", "1");
+        sql("CREATE TABLE saved AS SELECT * FROM blockdb_outbox");
+        Path backup = backupThatLacksAValue();
+        sql("INSERT INTO blockdb_outbox SELECT * FROM saved");
+        move();
+        use(TestDatabase.embedded(backup, Options.defaults()));
+        assertTrue(fails(Reason.REFUSED, this::move).getMessage().contains("has lost transactions"));
+    }
+
+    /** One shard can go back to its backup alone. */
+    @Test
+    @Tag("gate")
+    void theSourceKeepsTheNewestMarkerOfEachShard() throws Exception {
+        use(TestDatabase.sharded(temp.resolve("served"), false));
+        Map<Integer, String> newest = new HashMap<>();
+        for (int moves = 0; moves < 3 || newest.size() < 2; moves++) {
+            commit("a", "1");
+            String id = waiting().get(0);
+            newest.put(
+                    ShardLayout.shardOf(
+                            TableName.of(Markers.TABLE.name()), Markers.key(id).bytes(), 2),
+                    id);
+            move();
+            assertEquals(
+                    Set.copyOf(newest.values()),
+                    Set.copyOf(table.read().before().ids()));
+        }
     }
 
     private Writes many(int count, int length) {
@@ -467,7 +501,7 @@ class OutboxTest {
             Map<?, ?> storage = (Map<?, ?>) client.stats().get("storage");
             assertEquals(storage.get("blocks"), storage.get("synced_blocks"));
             assertTrue(notes.backend().mayLoseWrites());
-            assertFalse(notes.backend().sync(List.of(Markers.key("unknown"))));
+            assertEquals(List.of(), notes.backend().sync(List.of(Markers.key("unknown"))));
 
             connect(verifying);
             assertEquals(List.of("2", "1", "null"), values("a"));

@@ -6,11 +6,13 @@ import io.blockdb.records.Records;
 import io.blockdb.records.Relay;
 import io.blockdb.records.Writes;
 import jakarta.persistence.EntityManagerFactory;
+import jakarta.persistence.LockModeType;
 import jakarta.transaction.Synchronization;
 import java.math.BigDecimal;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import javax.sql.DataSource;
 import org.hibernate.SharedSessionContract;
@@ -31,6 +33,9 @@ public class AuditTrail implements HealthIndicator, AutoCloseable {
     /** The fields that get a history. */
     public record InvoiceFields(String customer, BigDecimal amount) {}
 
+    /** The collections that may change without a history, such as "Invoice.tags". */
+    private static final Set<String> UNRECORDED = Set.of();
+
     private record Pending(String user, Writes writes) {}
 
     private final Map<SharedSessionContract, Pending> pending = new ConcurrentHashMap<>();
@@ -41,15 +46,18 @@ public class AuditTrail implements HealthIndicator, AutoCloseable {
 
     AuditTrail(DataSource source, EntityManagerFactory jpa, @Value("${audit.directory}") String directory) {
         this.source = source;
+        var sessions = jpa.unwrap(SessionFactoryImplementor.class);
+        refuseOwnCollections(sessions, Invoice.class);
         JsonMapper json = new JsonMapper();
         ledger = Ledger.open(Path.of(directory)).withUser(AuditTrail::currentUser);
         invoices = ledger.records("invoices", json::writeValueAsBytes, in -> json.readValue(in, InvoiceFields.class));
         Outbox outbox = Outbox.of(source, ledger);
         ledger.createTable("invoices");
         outbox.createTables();
+        recordExistingRows(sessions, Invoice.class);
         relay = outbox.startRelay();
 
-        var events = jpa.unwrap(SessionFactoryImplementor.class).getEventListenerRegistry();
+        var events = sessions.getEventListenerRegistry();
         events.getEventListenerGroup(EventType.POST_INSERT)
                 .appendListener(e -> saved(e.getSession(), e.getEntity(), e.getId()));
         events.getEventListenerGroup(EventType.POST_UPDATE)
@@ -74,6 +82,36 @@ public class AuditTrail implements HealthIndicator, AutoCloseable {
     private void deleted(SharedSessionContract session, Object entity, Object id) {
         if (entity instanceof Invoice) {
             writesOf(session).delete(invoices, id.toString());
+        }
+    }
+
+    /** A collection without mappedBy changes the columns of no entity, so the listeners would miss it. */
+    private static void refuseOwnCollections(SessionFactoryImplementor sessions, Class<?> type) {
+        sessions.getMappingMetamodel().forEachCollectionDescriptor(collection -> {
+            Class<?> owner = collection.getOwnerEntityPersister().getMappedClass();
+            String name = collection.getRole().replace(owner.getName(), owner.getSimpleName());
+            boolean own = type.isAssignableFrom(owner) || owner.isAssignableFrom(type);
+            if (own && !collection.isInverse() && !UNRECORDED.contains(name)) {
+                throw new IllegalStateException("the audit trail would miss the changes of " + name
+                        + ": give it a mappedBy and record the other entity, or add it to UNRECORDED");
+            }
+        });
+    }
+
+    /** Runs once. Without it, an old row's first editor would seem to have added it, and its delete would not show. */
+    private void recordExistingRows(SessionFactoryImplementor sessions, Class<?> type) {
+        ledger.createTable("audited_entities");
+        Records<String> done = ledger.records("audited_entities", String::getBytes, String::new);
+        if (done.latest(type.getSimpleName()).isEmpty()) {
+            String query = "select id(e) from " + type.getName() + " e order by 1";
+            var ids = sessions.fromTransaction(
+                    s -> s.createQuery(query, Object.class).list());
+            for (int from = 0; from < ids.size(); from += 100) {
+                var some = ids.subList(from, Math.min(from + 100, ids.size()));
+                sessions.inTransaction(s ->
+                        some.forEach(id -> saved(s, s.find(type, id, LockModeType.PESSIMISTIC_WRITE), id)));
+            }
+            done.put(type.getSimpleName(), ids.size() + " existing rows");
         }
     }
 

@@ -150,6 +150,9 @@ describe("diff", { timeout: 240_000, concurrency: true }, () => {
       await list.next();
       assert.deepEqual(list.warnings, ["A break."]);
     }
+    await plain.put("4", "v", { table, onBehalfOf: "cy", reference: "overrules another user | also T-3" });
+    const proved = new BlockDb(silent.url, { keys, proved: true });
+    await assert.rejects(all(proved.diff({ table, author: "/ann#T-3" })), { code: "EntriesLeftOut" });
   });
 
   test("a server can hide a change only from a list that is its word", async (context) => {

@@ -113,6 +113,9 @@ def test_no_list_clears_one_of_several_users(proxy: Proxy, keys: str, db: blockd
             assert not list(client.diff(table=name, author="/ann", kinds=["deleted"]))
         with pytest.raises(ValueError, match="give the principal's id, or /jonas"):
             list(proved.diff(table=name, author="jonas"))
+    db.put("4", "v", table=name, on_behalf_of="cy", reference="overrules another user | also T-3")
+    with blockdb.Client(proxy.url, keys=keys, proved=True) as proved, pytest.raises(ValueError, match="overruled"):
+        list(proved.diff(table=name, author="/ann#T-3"))
 
 
 def test_verified_lists_pass_on_warnings(proxy: Proxy, keys: str, db: blockdb.Client, name: str) -> None:

@@ -47,7 +47,7 @@ final class PackedHeader {
         static @Nullable Fields read(ReadableFile file, long position) throws IOException {
             ByteBuffer in = ThinFormat.readPadded(file, position, LENGTH).position(20);
             Fields found = new Fields(in.getLong(), in.getLong(), in.getInt(), in.getInt(), in.getInt(), in.getInt());
-            return Arrays.equals(in.array(), found.encode()) && found.arePossible() ? found : null;
+            return in.rewind().equals(ByteBuffer.wrap(found.encode())) && found.arePossible() ? found : null;
         }
 
         private boolean arePossible() {

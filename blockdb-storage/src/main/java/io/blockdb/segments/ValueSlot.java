@@ -24,6 +24,10 @@ record ValueSlot(long offset, int length, int rawLength, boolean salted, int at,
 
     private static final byte ERASED = 2;
     private static final byte DEFLATED = 3;
+    private static final byte SEVEN_BITS = 4;
+
+    /** Without a dictionary, Deflate saves little more than an eighth of a text this short, and its tables take long to build. */
+    private static final int SHORT_TEXT_MAX = 255;
 
     private static final int STATE = 4;
     private static final int SALT = 5;
@@ -36,14 +40,8 @@ record ValueSlot(long offset, int length, int rawLength, boolean salted, int at,
         if (frame.get(from + Frames.VALUE_STATE) != Frames.VALUE_ERASED) {
             int salt = from + Frames.VALUE_HEAD_LENGTH;
             out.zeros(SALT).bytes(frame.array(), salt, saltLength);
-            boolean deflated = Deflate.compress(
-                    deflater,
-                    saltLength > 0 ? Deflate.NO_DICTIONARY : dictionary,
-                    frame.array(),
-                    salt + saltLength,
-                    frame.getInt(from + Frames.VALUE_STORED_LENGTH),
-                    out);
-            out.array()[start + STATE] = deflated ? DEFLATED : AS_IT_WAS;
+            byte state = appendValue(frame, from, deflater, dictionary, out);
+            out.array()[start + STATE] = state;
             out.setI32(start, Frames.crc(out.array(), start + STATE, out.size()) ^ (int) offset);
         }
         return new ValueSlot(
@@ -53,6 +51,22 @@ record ValueSlot(long offset, int length, int rawLength, boolean salted, int at,
                 saltLength > 0,
                 start,
                 out.size() - start);
+    }
+
+    /** Returns the state of the slot. */
+    private static byte appendValue(ByteBuffer frame, int from, Deflater deflater, byte[] dictionary, ByteWriter out) {
+        int saltLength = frame.get(from + Frames.VALUE_SALT_LENGTH);
+        int at = from + Frames.VALUE_HEAD_LENGTH + saltLength;
+        int length = frame.getInt(from + Frames.VALUE_STORED_LENGTH);
+        if (saltLength > 0
+                && length <= SHORT_TEXT_MAX
+                && frame.get(from + Frames.VALUE_COMPRESSION) == 0
+                && SevenBits.isAscii(frame.array(), at, length)) {
+            SevenBits.pack(frame.array(), at, length, out);
+            return SEVEN_BITS;
+        }
+        byte[] used = saltLength > 0 ? Deflate.NO_DICTIONARY : dictionary;
+        return Deflate.compress(deflater, used, frame.array(), at, length, out) ? DEFLATED : AS_IT_WAS;
     }
 
     long end() {
@@ -111,6 +125,11 @@ record ValueSlot(long offset, int length, int rawLength, boolean salted, int at,
         if (state == DEFLATED) {
             valueLength =
                     Deflate.expand(inflater, salted ? Deflate.NO_DICTIONARY : dictionary, slot, frame.array(), valueAt);
+        } else if (state == SEVEN_BITS
+                && rawLength <= length - valueAt
+                && slot.remaining() == SevenBits.packedLength(rawLength)) {
+            valueLength = rawLength;
+            SevenBits.unpack(stored, slot.position(), frame.array(), valueAt, valueLength);
         } else if (state == AS_IT_WAS) {
             valueLength = slot.remaining();
             slot.get(frame.array(), valueAt, valueLength);

@@ -99,6 +99,10 @@ class PackedSegmentsTest {
         fixture.append(ledger, entries(500, 80, false));
         fixture.append(ledger, entries(300, 200, true));
         fixture.append(ledger, entries(3, 50_000, false));
+        for (int length = 0; length < 20; length++) {
+            byte[] text = "~Any text, 0123 \177 {} more".substring(0, length).getBytes(ISO_8859_1);
+            fixture.append(ledger, List.of(LedgerFixture.entry("text", text, new byte[16])));
+        }
         for (int i = 0; i < 200; i++) {
             fixture.appendShort(ledger);
         }

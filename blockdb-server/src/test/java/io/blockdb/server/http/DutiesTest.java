@@ -40,7 +40,7 @@ class DutiesTest {
             Duty.Step step = () -> paused.get() ? StepResult.paused("no room") : StepResult.DONE;
             faulty.duties
                     .ofServer()
-                    .add(new Duty("packing", "packing the backup", step)
+                    .add(new Duty("sorting", "sorting the backup", step)
                             .every(Duration.ofMillis(5))
                             .behind("objects", () -> 7))
                     .start();
@@ -48,18 +48,18 @@ class DutiesTest {
             await("it is paused", () -> server.get("/health").field("status").equals("degraded"));
             Answer health = server.get("/health");
             assertEquals(200, health.status());
-            assertEquals("packing the backup is paused: no room", health.field("cause"));
+            assertEquals("sorting the backup is paused: no room", health.field("cause"));
             assertContains(health, "'paused','problem':true,'last_success':0,'behind':7,".replace('\'', '"'));
             assertEquals(200, server.get("/health/ready").status());
             Answer metrics = server.get("/metrics");
-            assertContains(metrics, "blockdb_duty_problem{duty=\"packing\"} 1");
-            assertContains(metrics, "blockdb_duty_state{duty=\"packing\",state=\"paused\"} 1");
-            assertContains(metrics, "blockdb_duty_behind{duty=\"packing\",unit=\"objects\"} 7");
+            assertContains(metrics, "blockdb_duty_problem{duty=\"sorting\"} 1");
+            assertContains(metrics, "blockdb_duty_state{duty=\"sorting\",state=\"paused\"} 1");
+            assertContains(metrics, "blockdb_duty_behind{duty=\"sorting\",unit=\"objects\"} 7");
             assertContains(metrics, "blockdb_duty_problem{duty=\"flush\"} 0");
 
             paused.set(false);
             await("it goes on", () -> server.get("/health").field("status").equals("healthy"));
-            assertContains(server.get("/metrics"), "blockdb_duty_problem{duty=\"packing\"} 0");
+            assertContains(server.get("/metrics"), "blockdb_duty_problem{duty=\"sorting\"} 0");
         }
     }
 
@@ -74,11 +74,11 @@ class DutiesTest {
                 }
                 return StepResult.DONE;
             };
-            Duty duty = new Duty("packing", "packing the backup", hangs).stuckAfter(Duration.ofMillis(1));
+            Duty duty = new Duty("sorting", "sorting the backup", hangs).stuckAfter(Duration.ofMillis(1));
             faulty.duties.ofShard(0).add(duty).start();
             duty.wake();
             RunningServer server = faulty.asked();
-            await("it hangs", () -> server.get("/health").field("cause").startsWith("packing the backup hangs"));
+            await("it hangs", () -> server.get("/health").field("cause").startsWith("sorting the backup hangs"));
         }
     }
 
@@ -88,14 +88,14 @@ class DutiesTest {
             Duty.Step fails = () -> {
                 throw new IOException("table 'mergers' cannot be read");
             };
-            Duty duty = new Duty("packing", "packing the backup", fails).retryAfter(Duration.ZERO, Duration.ZERO);
+            Duty duty = new Duty("sorting", "sorting the backup", fails).retryAfter(Duration.ZERO, Duration.ZERO);
             faulty.duties.ofServer().add(duty).attempt();
             RunningServer server = faulty.asked();
             assertEquals("healthy", server.get("/health").field("status"), "one failure is no outage");
 
             duty.attempt();
             Answer health = server.get("/health");
-            assertEquals("packing the backup keeps failing", health.field("cause"));
+            assertEquals("sorting the backup keeps failing", health.field("cause"));
             assertFalse(health.body().contains("mergers"), health::body);
             assertEquals(401, server.get("/stats/duties").status());
 

@@ -89,7 +89,7 @@ class OpenApiAnswersTest {
             };
             server.duties
                     .ofServer()
-                    .add(new Duty("packing", "packing the backup", fails))
+                    .add(new Duty("sorting", "sorting the backup", fails))
                     .attempt();
             about();
             new AskingAboutMembers(asking).everything(server);

@@ -25,6 +25,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -35,7 +36,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Definitions differ only after a shard has lost blocks, and a cluster takes such a shard only while it is formed. So a
  * member compares each shard once after its start. From then on it reads only the definitions that differed. Nothing is
- * stored: a shard that was not compared yet takes no writes, and nothing is erased.
+ * stored: a shard that was not compared yet takes no writes, and nothing is erased by age.
  *
  * <p>Threading: any thread. Methods that throw {@link IOException} may block.
  */
@@ -61,6 +62,9 @@ public final class DefinitionAgreement {
 
     /** The copies that a ledger has refused since any difference last changed. Each attempt leaves entries. */
     private final Set<Definition.Id> refused = ConcurrentHashMap.newKeySet();
+
+    /** For each table whose policy differs, the first mismatch that was found. */
+    private final Map<Definition.Id, DefinitionMismatch> policies = new ConcurrentSkipListMap<>();
 
     /**
      * @param first this member's replica of shard 0. It may lag, but must have served since the start
@@ -138,6 +142,7 @@ public final class DefinitionAgreement {
                     Definition.all(kind, first.get().snapshot()), shard, reader.list(shard, kind))) {
                 if (found.isPermanent()) {
                     permanent.add(found);
+                    policies.putIfAbsent(found.first().id(), found);
                 } else if (!differences.containsKey(found.first().id())) {
                     refresh(found.first().id(), List.of(shard));
                 }
@@ -162,6 +167,8 @@ public final class DefinitionAgreement {
         DefinitionVersions now = reader.versions(id, shards);
         if (now.agree()) {
             differences.remove(id);
+            // A table that a shard has just got may have stayed write-once there.
+            now.permanentMismatches().forEach(each -> policies.putIfAbsent(id, each));
         } else {
             differences.put(id, now);
         }
@@ -316,17 +323,21 @@ public final class DefinitionAgreement {
     }
 
     /**
-     * Must return before a value of a table is erased, in whichever shard.
+     * Must return before a value of a table is erased in a shard. Shard 0 decides every hold and period. So a third shard can
+     * know more only if shard 0 has lost blocks, and no admin has checked the holds since.
      *
      * @throws NotServedException if another shard may protect the value
      */
-    public void requireErasable(TableName table) throws IOException {
+    public void requireErasable(TableName table, int shard) throws IOException {
+        requireCompared(List.of(shard));
         try {
-            requireCompared(all);
+            if (!first.get().retention().waitsFor().isEmpty()) {
+                requireCompared(all);
+            }
         } catch (IOException e) {
             throw new NotServedException(
-                    "nothing was erased, because this member has not seen the holds of all shards since"
-                            + " its start. Ask another member, or try again when all shards are available: "
+                    "nothing was erased, because shard 0 may have lost a hold, and this member has not seen all shards"
+                            + " since its start. Ask another member, or try again when all shards are available: "
                             + e.getMessage());
         }
         catchUp(each -> each.concern(table), () -> {});
@@ -363,6 +374,13 @@ public final class DefinitionAgreement {
                 .findFirst()
                 .map(shard -> "shard " + shard + " has no majority")
                 .orElse(null);
+    }
+
+    /** Names the differences that nothing can settle; empty if there are none. */
+    public String warning() {
+        return policies.values().stream()
+                .map(each -> each.text() + ". " + each.advice())
+                .collect(Collectors.joining("; "));
     }
 
     /** Names a difference and what happens to it; null if there is none. One that needs an admin comes first. */

@@ -53,6 +53,13 @@ record DefinitionVersions(List<Version> all, @Nullable Version newest) {
                 .toList();
     }
 
+    List<DefinitionMismatch> permanentMismatches() {
+        return all.stream()
+                .filter(each -> each.agreesWith(first()) && !each.definition.isSameAs(first().definition))
+                .map(each -> new DefinitionMismatch(first().definition, each.shard, each.definition))
+                .toList();
+    }
+
     boolean areUnchangedIn(DefinitionVersions later) {
         return later.all.stream().allMatch(now -> all.stream().anyMatch(each -> each.isUnchangedIn(now)));
     }

@@ -13,6 +13,7 @@ import io.blockdb.db.Operation;
 import io.blockdb.db.RefusedException.Reason;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.db.VerifyReport;
+import io.blockdb.db.format.Break;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.ledger.LedgerCursor;
 import io.blockdb.raft.recovery.FoundWrites;
@@ -159,12 +160,12 @@ class DefinitionAgreementTest extends WithThreeShards {
                 member.problem());
         assertThrows(NotServedException.class, () -> member.requireWritable(put(VISITS, "0a")));
         assertThrows(NotServedException.class, () -> member.requireWritable(put(TableName.of("implicit"), "0a")));
-        assertThrows(NotServedException.class, () -> member.requireErasable(VISITS));
+        assertThrows(NotServedException.class, () -> member.requireErasable(VISITS, 1));
         ShardTransaction transaction = shards.begin("t");
         transaction.put(VISITS, shards.key(VISITS, "0a"), bytes("{\"age\":2}"), 0);
         assertThrows(NotServedException.class, transaction::commit);
         assertTrue(member.allows(put(VISITS, "1a")) && member.allows(put(TABLE, "0a")));
-        member.requireErasable(TABLE);
+        member.requireErasable(TABLE, 1);
 
         for (Operation command : looser) {
             member.change(List.of(command), "admin");
@@ -181,7 +182,7 @@ class DefinitionAgreementTest extends WithThreeShards {
         long sequence = shards.coordinator.write(put(VISITS, "1a")).commit().sequence();
         lose(1, HOLD);
         shards.restore(0);
-        shards.member().requireErasable(VISITS);
+        shards.member().requireErasable(VISITS, 1);
         refused(Reason.RETAINED, () -> shards.ledger(1).erase(VISITS, shards.key(VISITS, "1a"), sequence, "asked", ""));
     }
 
@@ -219,6 +220,9 @@ class DefinitionAgreementTest extends WithThreeShards {
         DefinitionAgreement member = afterDuty(shards.member());
         assertTrue(member.isSettled());
         assertEquals(1, shards.ledger(1).retention().holds().size());
+        for (DefinitionAgreement each : List.of(member, afterDuty(shards.member()))) {
+            assertTrue(each.warning().contains("but write-once and erasable in shard 1"), each::warning);
+        }
         assertTrue(verify(member).notes().get(0).contains("but write-once and erasable in shard 1"));
     }
 
@@ -243,7 +247,7 @@ class DefinitionAgreementTest extends WithThreeShards {
 
         calls.clear();
         afterDuty(member).requireWritable(put(VISITS, "1a"));
-        member.requireErasable(VISITS);
+        member.requireErasable(VISITS, 1);
         assertEquals(List.of(), calls);
     }
 
@@ -301,18 +305,24 @@ class DefinitionAgreementTest extends WithThreeShards {
     }
 
     @Test
-    void aShardThatIsAwayStopsErasingButNeitherWritesNorRepeatedCreates() throws IOException {
+    void aShardThatIsAwayStopsErasingByAgeButNeitherWritesNorRepeatedCreates() throws IOException {
         run(CREATE, INDEX);
         DefinitionAgreement running = afterDuty(shards.member());
         shards.away.add(2);
         assertTrue(running.erasurePause().startsWith("shard 2 has no majority"));
-        running.requireErasable(VISITS);
+        running.requireErasable(VISITS, 1);
 
         DefinitionAgreement started = shards.member();
         started.requireWritable(put(VISITS, "1a"));
         assertTrue(started.change(List.of(CREATE), "").existing());
         assertTrue(started.change(List.of(INDEX), "").existing());
-        assertThrows(NotServedException.class, () -> started.requireErasable(VISITS));
+        started.requireErasable(VISITS, 1);
+        shards.ledger(0)
+                .shard()
+                .breaks()
+                .add(List.of(Break.after(
+                        Break.Kind.RESTORED, shards.ledger(0).engine().head(), 1)));
+        assertThrows(NotServedException.class, () -> started.requireErasable(VISITS, 1));
         assertTrue(verify(started).notes().get(0).contains("not compared"));
 
         shards.away.clear();

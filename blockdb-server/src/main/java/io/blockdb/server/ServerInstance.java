@@ -33,6 +33,7 @@ import io.blockdb.server.node.EmbeddedNode;
 import io.blockdb.server.node.MemberCertificateLoader;
 import io.blockdb.server.node.MemberNode;
 import io.blockdb.server.node.Node;
+import io.blockdb.server.node.NodeShards;
 import io.blockdb.server.security.CallerAuthenticator;
 import io.blockdb.server.security.tls.CertificateExpiry;
 import io.blockdb.server.security.tls.Certificates;
@@ -130,6 +131,10 @@ record ServerInstance(
             if (config.clustered()) {
                 AccessPolicy own = AccessPolicy.of(config);
                 warnings.derive("weaker_settings", () -> own.weakness(node.majorityPolicy()));
+                NodeShards shards = node.shards();
+                if (shards != null) {
+                    warnings.derive("table_policy", shards::definitionWarning);
+                }
                 var unused = node.opened().thenRun(() -> warnOfIgnoredRights(node, authenticator, warnings));
                 new AdminRecovery(node, config.get(DatabaseSettings.DATA_DIR), authenticator.trail())
                         .start(duties.ofServer());

@@ -144,6 +144,11 @@ public final class NodeShards {
         return replicas == null ? List.of() : replicas.duties();
     }
 
+    /** As {@code DefinitionAgreement.warning}. */
+    public String definitionWarning() {
+        return created.isDone() ? created.join().agreement().warning() : "";
+    }
+
     /** The number of shards. */
     public int count() {
         return member.config.get(ClusterSettings.SHARDS);
@@ -228,14 +233,14 @@ public final class NodeShards {
         @Override
         public Commit erase(TableName table, byte[] key, long sequence, String reason, String author)
                 throws IOException {
-            all().agreement().requireErasable(table);
+            all().agreement().requireErasable(table, shard);
             return super.erase(table, key, sequence, reason, author);
         }
 
         @Override
         public ErasedRevisions eraseRevisions(
                 TableName table, byte[] key, RevisionScope scope, String reason, String author) throws IOException {
-            all().agreement().requireErasable(table);
+            all().agreement().requireErasable(table, shard);
             return super.eraseRevisions(table, key, scope, reason, author);
         }
 

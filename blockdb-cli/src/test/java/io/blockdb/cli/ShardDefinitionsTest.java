@@ -11,6 +11,11 @@ import io.blockdb.base.TableName;
 import io.blockdb.proof.ShardLayout;
 import io.blockdb.service.Cut;
 import io.blockdb.testing.Directories;
+import io.blockdb.testing.lies.LyingProxy;
+import io.blockdb.testing.lies.Responder;
+import io.blockdb.testing.lies.RoundTrip.Reply;
+import io.blockdb.testing.lies.RoundTrip.Request;
+import java.net.URI;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -138,6 +143,33 @@ final class ShardDefinitionsTest {
             assertHas(
                     ",retired,",
                     site.run("-d", restored, "key", "--output", "csv").out());
+        }
+    }
+
+    @Test
+    void aServerThatCannotPrepareAKeyRotatesAllShards() throws Exception {
+        try (Site site = new Site(temp, 2)) {
+            site.start(List.of("a"), Map.of());
+            Responder server = Responder.at(URI.create(site.url("a")).getPort());
+            Responder older = request -> {
+                Reply reply = server.answer(new Request(
+                        request.method(),
+                        request.target(),
+                        request.headers(),
+                        request.body().replace("prepare", "PREPARE")));
+                return new Reply(reply.status(), reply.headers(), reply.body().replace("PREPARE", "prepare"));
+            };
+            try (LyingProxy proxy = new LyingProxy(older)) {
+                assertHas(
+                        "cannot prepare",
+                        site.attempt("--url", proxy.url(), "key", "prepare").err());
+                assertEquals(
+                        2,
+                        site.run("--url", proxy.url(), "key", "rotate")
+                                .out()
+                                .lines()
+                                .count());
+            }
         }
     }
 }

@@ -172,9 +172,22 @@ abstract class KeyChangeCommand extends BaseCommand {
             return prepared;
         }
         for (Target target : targets) {
-            check(target.name(), target.source(), db -> db.maintenance().changeKey(KeyChange.PREPARE, author));
+            check(target.name(), target.source(), this::prepare);
         }
         return targets;
+    }
+
+    /** Returns false for a server of 0.3.0, which can only rotate in one step. */
+    private boolean prepare(Database db) throws IOException {
+        try {
+            KeyRotation unused = db.maintenance().changeKey(KeyChange.PREPARE, author);
+            return true;
+        } catch (IOException e) {
+            if (!String.valueOf(e.getMessage()).endsWith(RemoteDatabase.CANNOT_PREPARE)) {
+                throw e;
+            }
+            return false;
+        }
     }
 
     private static String name(List<DatabaseProvider> all, int number) {

@@ -73,6 +73,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: one thread at a time.
  */
 public final class RemoteDatabase implements Database, Proofs, Maintenance {
+    /** How the failure of {@link #changeKey} ends if the server is too old. */
+    public static final String CANNOT_PREPARE = " runs a release that cannot prepare a key: upgrade it first";
+
     private final SocketTransport transport;
     private final ApiConnection connection;
     private final ProofCalls proofs;
@@ -379,7 +382,7 @@ public final class RemoteDatabase implements Database, Proofs, Maintenance {
             return execute(proofs.prepareKey());
         } catch (IllegalArgumentException e) {
             if (String.valueOf(e.getMessage()).contains("unknown field 'prepare'")) {
-                throw new IOException(hostAndPort() + " runs a release that cannot prepare a key: upgrade it first", e);
+                throw new IOException(hostAndPort() + CANNOT_PREPARE, e);
             }
             throw e;
         }

@@ -18,7 +18,10 @@ import io.blockdb.db.ShardLedger;
 import io.blockdb.db.Snapshot;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.TableSize;
+import io.blockdb.db.copies.BreakList;
 import io.blockdb.db.find.JointAuthors;
+import io.blockdb.db.format.Break;
+import io.blockdb.db.format.BreaksFile;
 import io.blockdb.proof.ShardLayout;
 import io.blockdb.proof.evidence.MomentProof;
 import io.blockdb.service.ActivityReader;
@@ -414,5 +417,23 @@ public final class CrossShardReads {
         return new DueCount(
                 counts.stream().mapToLong(DueCount::values).sum(),
                 counts.stream().allMatch(DueCount::complete));
+    }
+
+    /** The breaks of all shards. A member of 0.4.0 knows none. */
+    public BreakList breaks() throws IOException {
+        return new BreakList(router.each(
+                router.all(),
+                shard -> router.read(shard, source -> {
+                    try {
+                        return BreaksFile.decode(source.breaks());
+                    } catch (NotServedException e) {
+                        // An older member names the call that it does not know. After any other refusal, the next
+                        // replica is asked.
+                        if (!String.valueOf(e.getMessage()).contains("Source.breaks")) {
+                            throw e;
+                        }
+                        return List.<Break>of();
+                    }
+                })));
     }
 }

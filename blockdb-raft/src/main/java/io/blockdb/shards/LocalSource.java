@@ -20,6 +20,7 @@ import io.blockdb.db.TableInfo;
 import io.blockdb.db.TableSize;
 import io.blockdb.db.diff.ActivityScan;
 import io.blockdb.db.diff.DiffBound;
+import io.blockdb.db.format.BreaksFile;
 import io.blockdb.service.ActivityReader;
 import io.blockdb.service.Cut;
 import io.blockdb.service.DatedCut;
@@ -245,6 +246,11 @@ record LocalSource(LocalParticipant replica) implements Source {
     public Optional<String> transactionOf(long sequence) throws IOException {
         awaitEntry(sequence);
         return Optional.ofNullable(database().shard().transactionOf(sequence));
+    }
+
+    @Override
+    public byte[] breaks() throws IOException {
+        return BreaksFile.encode(database().shard().breaks().all());
     }
 
     @Override

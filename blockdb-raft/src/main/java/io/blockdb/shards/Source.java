@@ -203,6 +203,9 @@ interface Source {
     /** The transaction that has written an entry, if one has. Members of 0.4.0 do not know this. */
     Optional<String> transactionOf(long sequence) throws IOException;
 
+    /** The written and the waiting breaks, in the format of {@code BreaksFile}. Members of 0.4.0 do not know this. */
+    byte[] breaks() throws IOException;
+
     /** The key of an entry, if there is such an entry in a table. */
     Optional<byte[]> keyAt(TableName table, long sequence) throws IOException;
 

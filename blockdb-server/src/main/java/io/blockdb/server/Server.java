@@ -1,6 +1,7 @@
 package io.blockdb.server;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.blockdb.base.DaemonThreads;
 import io.blockdb.db.Clocks;
 import io.blockdb.db.duty.Duty;
 import io.blockdb.db.duty.StepResult;
@@ -92,6 +93,7 @@ public final class Server implements AutoCloseable {
                 server.startRedis(certificates);
             }
             server.watchCertificates();
+            server.watchBackup();
             return server;
         } catch (IOException | RuntimeException | Error e) {
             try (server) {
@@ -154,6 +156,7 @@ public final class Server implements AutoCloseable {
             instance =
                     ServerInstance.start(files.applyTo(config), instance.shown().get(), environment);
             watchCertificates();
+            watchBackup();
             if (!isClustered()) {
                 node().awaitOpen();
             }
@@ -171,7 +174,7 @@ public final class Server implements AutoCloseable {
     /**
      * Waits until a future completes.
      *
-     * @throws IOException if a {@link #restart} has failed before that, so that nothing is served any more
+     * @throws IOException if nothing is served any more, because a {@link #restart} has failed or the backup is ahead
      */
     void runUntil(CompletableFuture<?> stop) throws IOException {
         if (CompletableFuture.anyOf(stop, failure).join() instanceof IOException fatal) {
@@ -227,6 +230,27 @@ public final class Server implements AutoCloseable {
     /** The port that the server listens on. */
     public int port() {
         return instance.http().port();
+    }
+
+    /** Closing waits for the thread of the backup, so it needs another one. */
+    private void watchBackup() {
+        var unused = instance.backup()
+                .refusal()
+                .thenAccept(reason -> DaemonThreads.start("blockdb-refusal", () -> stopServing(reason)));
+    }
+
+    private synchronized void stopServing(IOException reason) {
+        if (closed) {
+            return;
+        }
+        LOG.error("The server stops: {}", reason.getMessage());
+        try {
+            instance.close();
+        } catch (IOException e) {
+            reason.addSuppressed(e);
+        } finally {
+            failure.complete(reason);
+        }
     }
 
     /** Starts the duty that takes renewed certificates. It ends with the present instance. */

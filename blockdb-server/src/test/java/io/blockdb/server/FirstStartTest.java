@@ -214,24 +214,90 @@ class FirstStartTest {
 
     @Test
     @Tag("posix")
-    void aBucketThatAnswersLaterIsComparedThen() throws Exception {
+    void aBucketThatAnswersLaterStopsTheServer() throws Exception {
         start();
         copyAndErase();
-        Path away = root.resolve("away");
         restoreTheCopy();
-        Files.move(bucket, away);
-        Files.writeString(bucket, "a file is in the way");
+        hideTheBucket();
         start();
         assertEquals(200, machine.get(READ).status());
         await(() -> machine.get("/health"), health -> health.body().contains("fails, and is tried again"));
 
-        // A link takes the file's place in one step, so the server never finds the place empty.
-        Files.move(Files.createSymbolicLink(root.resolve("link"), away), bucket, StandardCopyOption.ATOMIC_MOVE);
-        await(() -> machine.get("/health"), health -> health.field("cause").contains("is ahead"));
-        Answer resumed = machine.send("POST", "/api/v1/erasures/resume", "{}");
-        assertEquals(409, resumed.status());
-        assertTrue(resumed.body().contains("is ahead"), resumed.body());
+        bringTheBucketBack();
+        assertTrue(machine.awaitFailure().getMessage().contains("is ahead"));
+        assertEquals(0, machine.get(READ).status());
+
+        Files.delete(bucket);
         assertRefused("has only");
+        settings.put("backup.url", root.resolve("new").toString());
+        start();
+    }
+
+    private void hideTheBucket() throws IOException {
+        Files.move(bucket, root.resolve("away"));
+        Files.writeString(bucket, "a file is in the way");
+    }
+
+    /** A link takes the file's place in one step, so no server finds the place empty. */
+    private void bringTheBucketBack() throws IOException {
+        Files.move(
+                Files.createSymbolicLink(root.resolve("link"), root.resolve("away")),
+                bucket,
+                StandardCopyOption.ATOMIC_MOVE);
+    }
+
+    /** Starts a cluster from the copy while the bucket is away. Each member has written to that URL before, as survivors have. */
+    private void formFromTheCopy(Machines cluster, boolean withBreak) throws Exception {
+        start();
+        copyAndErase();
+        byte[] writer = Files.readAllBytes(machine.directory.resolve("BACKUP_WRITER"));
+        restoreTheCopy();
+        hideTheBucket();
+        if (!withBreak) {
+            Files.delete(machine.directory.resolve("BREAKS"));
+        }
+        Files.move(machine.directory, root.resolve("node1"));
+        cluster.settings.putAll(settings);
+        for (int i = 0; i < 3; i++) {
+            cluster.members.add(cluster.create(Ports.reserveForMember()));
+        }
+        for (Machine member : cluster.members) {
+            cluster.start(member);
+        }
+        for (Machine member : cluster.members) {
+            await(() -> member.get(READ), Answer::succeeded);
+            Files.write(member.directory.resolve("BACKUP_WRITER"), writer);
+        }
+        bringTheBucketBack();
+    }
+
+    @Test
+    @Tag("full")
+    @Tag("posix")
+    void aBucketThatAnswersLaterStopsAllMembers() throws Exception {
+        try (Machines cluster = new Machines(root, 1, false)) {
+            formFromTheCopy(cluster, true);
+            for (Machine member : cluster.members) {
+                assertTrue(member.awaitFailure().getMessage().contains("is ahead"));
+                member.close();
+                assertThrows(BackupRefusedException.class, () -> cluster.start(member));
+            }
+        }
+    }
+
+    @Test
+    @Tag("full")
+    @Tag("posix")
+    void aClusterThatWasNotRestoredGoesOnButNoMemberResumes() throws Exception {
+        try (Machines cluster = new Machines(root, 1, false)) {
+            formFromTheCopy(cluster, false);
+            for (Machine member : cluster.members) {
+                await(
+                        () -> member.send("POST", "/api/v1/erasures/resume", "{}"),
+                        answer -> answer.status() == 409 && answer.body().contains("is ahead"));
+                await(() -> member.get(READ), Answer::succeeded);
+            }
+        }
     }
 
     @Test
@@ -242,7 +308,7 @@ class FirstStartTest {
         start();
         machine.close();
         Files.delete(machine.directory.resolve("PAST"));
-        assertRefused("is ahead");
+        assertRefused("on purpose, with --at or --salvage, set a new backup.url. Otherwise");
         MemberFiles.detach(machine.directory);
         start();
     }

@@ -1,5 +1,7 @@
 package io.blockdb.server;
 
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
 import io.blockdb.io.Environment;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.node.FaultyDisk;
@@ -18,6 +20,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -118,6 +121,14 @@ final class Machine implements AutoCloseable {
     /** Returns when the server serves, or throws why it does not start. */
     void awaitOpen() throws IOException {
         Objects.requireNonNull(server).node().awaitOpen();
+    }
+
+    /** Waits until the server stops by itself, and returns why. */
+    IOException awaitFailure() {
+        return assertThrows(
+                IOException.class,
+                () -> Objects.requireNonNull(server)
+                        .runUntil(new CompletableFuture<>().orTimeout(2, TimeUnit.MINUTES)));
     }
 
     /** Sets how far its clock is ahead, at once and for later starts. */

@@ -3,6 +3,7 @@ package io.blockdb.db;
 import io.blockdb.base.Internal;
 import io.blockdb.bucket.Bucket;
 import io.blockdb.db.backup.BucketAudit;
+import io.blockdb.db.backup.BucketBreakList;
 import io.blockdb.db.backup.BucketCopyList;
 import io.blockdb.db.backup.BucketEndReader;
 import io.blockdb.db.backup.BucketMaintainer;
@@ -12,6 +13,7 @@ import io.blockdb.db.backup.MissingBackupKeys;
 import io.blockdb.db.backup.SourceLedgers;
 import io.blockdb.db.copies.BackupEnd;
 import io.blockdb.db.copies.BackupHost;
+import io.blockdb.db.copies.BreakList;
 import io.blockdb.db.copies.BucketMaintenance;
 import io.blockdb.db.copies.BucketPolicy;
 import io.blockdb.db.copies.CopyList;
@@ -41,6 +43,7 @@ public final class ContinuousBackup {
     private final BucketWriter writer;
     private final BucketMaintenance maintenance;
     private final BucketCopyList copies;
+    private final BucketBreakList breaks;
 
     /**
      * Sends nothing yet.
@@ -70,6 +73,7 @@ public final class ContinuousBackup {
         SourceLedgers ledgers = new SourceLedgers(shards, cuts, bucket.url());
         this.writer = new BucketWriter(objects, ledgers, policy, host);
         this.copies = new BucketCopyList(objects, policy.clock());
+        this.breaks = new BucketBreakList(objects, policy.clock());
         this.maintenance = new BucketMaintainer(objects, ledgers, writer, policy, host);
     }
 
@@ -123,6 +127,11 @@ public final class ContinuousBackup {
     /** Adds backup copies to the bucket's list, and returns that list. Call it only after {@link #copy} has succeeded. */
     public CopyList mergeCopies(CopyList known) throws IOException {
         return copies.merge(known);
+    }
+
+    /** Adds breaks to the bucket's list. Call it only after {@link #copy} has succeeded. */
+    public void addBreaks(BreakList known) throws IOException {
+        breaks.add(known);
     }
 
     /** By shard: how many blocks the newest restore point of this writer has. Empty if that is not known. Never waits. */

@@ -10,7 +10,10 @@ import io.blockdb.db.restore.BackupRestore;
 import io.blockdb.db.restore.CutRestore;
 import io.blockdb.db.restore.RestoredLedger;
 import io.blockdb.db.rules.BreaksTable;
+import io.blockdb.db.signing.KeyThefts;
+import io.blockdb.db.state.Breaks;
 import io.blockdb.proof.CheckpointVerifier;
+import io.blockdb.proof.CheckpointVerifier.KeyEnd;
 import io.blockdb.proof.ShardLayout;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -136,8 +139,22 @@ public final class Restore {
         }
 
         @Override
+        public List<Break> writtenBreaks() throws IOException {
+            return db.shard().breaks().written();
+        }
+
+        @Override
         public void writeBreaks() throws IOException {
-            for (Break each : db.shard().breaks().waiting()) {
+            Breaks breaks = db.shard().breaks();
+            Map<String, KeyEnd> ends = db.stolenKeys();
+            for (Break each : breaks.waiting()) {
+                KeyEnd end = ends.get(each.subject());
+                if (end != null && end.size() < each.blocks()) {
+                    breaks.add(List.of(KeyThefts.entry(each.subject(), end, each.at(), each.author())));
+                    breaks.discard(each::equals);
+                }
+            }
+            for (Break each : breaks.waiting()) {
                 Commit unused = db.shard().write(each.author(), List.of(BreaksTable.recording(each)), List.of(), null);
             }
         }

@@ -9,6 +9,7 @@ import io.blockdb.db.commit.DefinitionCommitter;
 import io.blockdb.db.commit.ReadRanges;
 import io.blockdb.db.commit.TableCreationPlan;
 import io.blockdb.db.commit.WritePath;
+import io.blockdb.db.copies.BreakList;
 import io.blockdb.db.format.Break;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.index.LastBlockCache;
@@ -415,5 +416,10 @@ public final class ShardLedger {
         } else if (decision != null) {
             decision.parts().forEach(part -> needs.merge(part.ledger(), part.prepared(), Math::max));
         }
+    }
+
+    /** The {@link #breaks}, as those of a database that has only this ledger. */
+    public BreakList breakList() throws IOException {
+        return new BreakList(List.of(breaks().all()));
     }
 }

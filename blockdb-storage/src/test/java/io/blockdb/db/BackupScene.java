@@ -77,6 +77,9 @@ final class BackupScene implements AutoCloseable {
         }
     }
 
+    /** What a restore has last told its operator. */
+    String lastNote = "";
+
     BackupScene(int count) throws IOException {
         this(count, LOCK, 1 << 20);
     }
@@ -286,8 +289,8 @@ final class BackupScene implements AutoCloseable {
     }
 
     Restored restore(Bucket from, MemoryFileSystem files, RestoreRequest request) throws IOException {
-        RestoreResult result =
-                ContinuousBackup.restore(from, keyFile.read(), RESTORED, options(files), request, QUIET, note -> {});
+        RestoreResult result = ContinuousBackup.restore(
+                from, keyFile.read(), RESTORED, options(files), request, QUIET, note -> lastNote = note);
         List<Map<String, String>> lost = new ArrayList<>();
         Path list = RESTORED.resolve(RestoreResult.LOST);
         for (String line : files.exists(list)

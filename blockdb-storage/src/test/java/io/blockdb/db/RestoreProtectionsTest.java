@@ -17,6 +17,7 @@ import io.blockdb.access.Role;
 import io.blockdb.base.TableName;
 import io.blockdb.db.BackupScene.Restored;
 import io.blockdb.db.RestoreRequest.Mode;
+import io.blockdb.db.copies.BreakList;
 import io.blockdb.db.format.Break;
 import io.blockdb.db.results.ProtectionReport;
 import io.blockdb.db.rules.HoldsTable;
@@ -146,7 +147,7 @@ final class RestoreProtectionsTest {
                         "hold brief covers the prefix 'e' of table people, although it was released later"),
                 facts(report().carried()));
         assertTrue(report().carried().get(0).endsWith(", by ann)"));
-        assertEquals(List.of(), report().leftOut());
+        assertEquals(List.of("hold new-table covers table other"), facts(report().leftOut()));
     }
 
     @Test
@@ -196,6 +197,11 @@ final class RestoreProtectionsTest {
         assertEquals(RetentionRule.NONE, past.retention().rule(ended));
         assertEquals(RetentionRule.NONE, past.retention().rule(OTHER));
         assertEquals(level, past.shard().level());
+        assertEquals(
+                List.of(
+                        "table other has --keep off and --erase-after 1d",
+                        "table people has --keep 2d and --erase-after 5d"),
+                facts(report().leftOut()));
     }
 
     @Test
@@ -268,6 +274,44 @@ final class RestoreProtectionsTest {
         assertEquals(
                 List.of(Break.Kind.STOLEN_KEY, Break.Kind.RESTORED),
                 past.shard().breaks().all().stream().map(Break::kind).toList());
+    }
+
+    @Test
+    void theNoteGivesEachShardTheBreaksThatConcernItsBlocks() throws IOException {
+        begin(2);
+        BlockDb second = scene.shards.get(1);
+        Break earlier = Break.after(Break.Kind.RECOVERED, second.engine().pointAt(1), scene.now());
+        Break theft = Break.stolenKey(second.keys().get(0).key().keyId(), 1, "00".repeat(32), scene.now(), "ann");
+        cut();
+        second.put(OTHER, scene.newKey(OTHER, 1), new byte[1]);
+        for (Break each : List.of(
+                earlier, theft, Break.after(Break.Kind.REPAIRED, second.engine().head(), scene.now()))) {
+            scene.backup.addBreaks(new BreakList(List.of(List.of(), List.of(each))));
+        }
+
+        assertEquals(List.of(Break.Kind.RESTORED), kinds(restore(toTheCut())));
+        assertEquals(List.of(earlier.kind(), theft.kind(), Break.Kind.RESTORED), kinds(verified(1)));
+        assertTrue(scene.lastNote.contains("The key stays marked"));
+
+        restore(new RestoreRequest(List.of(), null, null, Mode.SALVAGE, false));
+        assertEquals(List.of(earlier.kind(), Break.Kind.REPAIRED, Break.Kind.RESTORED), kinds(verified(1)));
+    }
+
+    private static List<Break.Kind> kinds(BlockDb of) throws IOException {
+        return of.shard().breaks().all().stream().map(Break::kind).toList();
+    }
+
+    @Test
+    void aTokenWhoseSecretIsErasedStaysRevokedAlsoOnRequest() throws IOException {
+        begin(1);
+        String ann = db.principals().add("ann", ADMIN, "").id();
+        String token = db.principals().createToken(ann, "", 0, "").token().id();
+        cut();
+        db.principals().revokeToken(ann, token, "");
+
+        BlockDb past = restore(new RestoreRequest(List.of(), null, then, Mode.STRICT, false));
+        assertFalse(past.principals().token(ann, token).active());
+        assertEquals(List.of(), report().leftOut());
     }
 
     @Test

@@ -3,13 +3,16 @@ package io.blockdb.cli.backup;
 import io.blockdb.base.LedgerId;
 import io.blockdb.cli.check.TrustedKeys;
 import io.blockdb.db.BackupEncryption;
+import io.blockdb.db.LedgerKey;
 import io.blockdb.db.RestoreReport;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.CheckpointVerifier;
 import io.blockdb.proof.CheckpointVerifier.KeyEnd;
 import io.blockdb.proof.CheckpointVerifier.RetiredKeyPolicy;
 import io.blockdb.proof.Keyring;
+import io.blockdb.proof.Origin;
 import io.blockdb.proof.ProofException;
+import io.blockdb.proof.VerifierKey;
 import io.blockdb.proof.keys.KeyList;
 import io.blockdb.text.CountFormat;
 import io.blockdb.text.UsageException;
@@ -131,6 +134,23 @@ final class BackupKeys {
     private CheckpointVerifier rememberEnds(CheckpointVerifier verifier) {
         verifier.ends().forEach(end -> listedBlocks.merge(verifier.origin().ledgerId(), end.size(), Math::max));
         return verifier;
+    }
+
+    /** Takes the keys of a restored ledger. If it has retired all that the key list ends, no change of keys is missing. */
+    void compareWith(List<LedgerKey> restored) {
+        KeyList list = list();
+        Origin origin = restored.get(0).key().origin();
+        List<VerifierKey> retired = restored.stream()
+                .filter(key -> !key.active())
+                .map(LedgerKey::key)
+                .toList();
+        if (list != null
+                && list.keys().stream()
+                        .filter(each ->
+                                each.end() != null && each.key().origin().equals(origin))
+                        .allMatch(each -> retired.contains(each.key()))) {
+            listedBlocks.remove(origin.ledgerId());
+        }
     }
 
     /** What the signatures have not proved. Each note comes once, and names its shards unless it is about all. */

@@ -9,6 +9,7 @@ import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.ProgressBar;
 import io.blockdb.cli.output.Rows;
+import io.blockdb.db.BlockDb;
 import io.blockdb.db.BucketReport;
 import io.blockdb.db.ContinuousBackup;
 import io.blockdb.db.CopyProgress;
@@ -345,6 +346,14 @@ public final class RestoreCommand extends SentenceCommand {
                 printList(
                         "In later blocks, but NOT carried over:",
                         result.protections().leftOut());
+            }
+        }
+        if (result != null && result.protections().keysChanged()) {
+            for (int shard = 0; shard < reports.size(); shard++) {
+                try (BlockDb db =
+                        BlockDb.open(places.apply(shard), root().options().withReadOnly(true))) {
+                    keys.compareWith(db.keys());
+                }
             }
         }
         keys.notes(reports).forEach(messages()::note);

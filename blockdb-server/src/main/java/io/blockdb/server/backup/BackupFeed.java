@@ -4,6 +4,7 @@ import io.blockdb.db.BackupShard;
 import io.blockdb.db.BackupSource;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.copies.BackupEnd;
+import io.blockdb.db.copies.BreakList;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.raft.ShardService;
@@ -13,6 +14,7 @@ import io.blockdb.server.node.NodeStatus;
 import io.blockdb.server.node.UnavailableException;
 import io.blockdb.service.Consistency;
 import io.blockdb.service.NotServedException;
+import io.blockdb.service.Task;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -25,7 +27,7 @@ import java.util.stream.IntStream;
  *
  * <p>Threading: any thread.
  */
-record BackupFeed(List<BackupShard> shards, BackupSource.Cuts cuts) {
+record BackupFeed(List<BackupShard> shards, BackupSource.Cuts cuts, Task<BreakList> breaks) {
     private static final Duration READING_PATIENCE = Duration.ofSeconds(30);
 
     /** Signing reads back all blocks that were not signed yet. */
@@ -39,7 +41,8 @@ record BackupFeed(List<BackupShard> shards, BackupSource.Cuts cuts) {
         }
         return new BackupFeed(
                 List.of(new OwnLedger(node)),
-                () -> List.of(current(node).engine().publishedBlocks() - 1));
+                () -> List.of(current(node).engine().publishedBlocks() - 1),
+                () -> node.database().shard().breakList());
     }
 
     /** As {@link BackupEnd#requireNotAhead}, for all ledgers. */
@@ -100,7 +103,8 @@ record BackupFeed(List<BackupShard> shards, BackupSource.Cuts cuts) {
                     IntStream.range(0, shards.count())
                             .<BackupShard>mapToObj(shard -> new AnyReplica(offered, shard))
                             .toList(),
-                    () -> shards.all().reads().cut().heights());
+                    () -> shards.all().reads().cut().heights(),
+                    () -> shards.all().reads().breaks());
         }
 
         @Override

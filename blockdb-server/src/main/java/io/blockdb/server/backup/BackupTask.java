@@ -9,7 +9,6 @@ import io.blockdb.db.BackupShard;
 import io.blockdb.db.BackupSource;
 import io.blockdb.db.ContinuousBackup;
 import io.blockdb.db.DutyStatus;
-import io.blockdb.db.copies.BackupEnd;
 import io.blockdb.db.copies.BackupInUseException;
 import io.blockdb.db.copies.BucketMaintenance;
 import io.blockdb.db.copies.BucketPolicy;
@@ -31,6 +30,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -84,6 +84,7 @@ public final class BackupTask implements AutoCloseable {
 
     private final NodeBackupHost host;
     private final MemberCopies copies;
+    private final LateStartCheck startCheck;
     private final BackupProgress progress;
     private final Duty copying;
 
@@ -96,7 +97,6 @@ public final class BackupTask implements AutoCloseable {
     private volatile boolean leads;
     private volatile boolean closing;
     private volatile String stopped = "";
-    private volatile @Nullable String ahead;
 
     /** Who else writes to the bucket, as a sentence; or empty. */
     private volatile String otherWriter = "";
@@ -190,6 +190,7 @@ public final class BackupTask implements AutoCloseable {
                 .check(DutyStatus.State.OVERDUE, () -> finding(BucketMaintenance::damage));
         List<Duty> all = List.of(copying, erasing, locking, packing);
         this.feed = BackupFeed.of(node);
+        this.startCheck = new LateStartCheck(node, feed, host);
         List<BackupShard> shards = feed.shards().stream()
                 .<BackupShard>map(shard -> new Observed(shard, all))
                 .toList();
@@ -312,9 +313,14 @@ public final class BackupTask implements AutoCloseable {
         return !stopped.isEmpty();
     }
 
-    /** Says that the backup has blocks that the database lacks, and what to do. Null unless this node has found that. */
+    /** Says that the backup has blocks that the database lacks, and what to do. Null unless the leader has found that. */
     public @Nullable String whyAhead() {
-        return ahead;
+        return isOn() ? startCheck.whyAhead() : null;
+    }
+
+    /** Completes if the server must stop, because it was restored and the backup is ahead. */
+    public CompletableFuture<IOException> refusal() {
+        return startCheck.refusal();
     }
 
     /** What is wrong, as a sentence; empty if nothing is. */
@@ -440,13 +446,7 @@ public final class BackupTask implements AutoCloseable {
         }
         if (!compared) {
             // The writer would find that too, but only after it has waited for the server that has crashed.
-            BackupEnd end = ContinuousBackup.endOf(Objects.requireNonNull(bucket), keys);
-            try {
-                feed.requireNotBehind(end);
-            } catch (BackupRefusedException e) {
-                ahead = e.getMessage();
-                throw e;
-            }
+            startCheck.compare(ContinuousBackup.endOf(Objects.requireNonNull(bucket), keys));
             compared = true;
         }
         if (!uploadWanted.getAndSet(false) && begin - uploadAtNanos < 0 && waiting.get() == 0) {
@@ -457,6 +457,7 @@ public final class BackupTask implements AutoCloseable {
             uploadAtNanos = begin + Math.min(interval.toNanos(), HURRY.toNanos());
             return StepResult.MORE;
         }
+        writer.addBreaks(feed.breaks().run());
         completeNanos = begin;
         uploadAtNanos = begin + interval.toNanos();
         uploaded = last;

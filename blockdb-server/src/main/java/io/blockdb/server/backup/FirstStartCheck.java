@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>It needs no marker. No backup has the file in which a server records that it has continued a URL. So the check runs at
  * each start until that has happened, also after a write from the command line, or a restore by an older release. If the
- * bucket cannot be read, the server starts, and {@link BackupTask} compares later.
+ * bucket cannot be read, the server starts, and {@link LateStartCheck} compares later.
  *
  * <p>Threading: one thread at a time.
  */
@@ -50,6 +50,9 @@ public final class FirstStartCheck {
         this.config = config;
         this.directory = config.get(DatabaseSettings.DATA_DIR);
         Bucket named = Files.exists(directory.resolve("ledger")) ? config.backupBucket() : null;
+        if (named != null) {
+            NodeBackupHost.requireNoRefusal(directory, named.url());
+        }
         this.bucket = named == null || NodeBackupHost.hasSeen(directory, named.url()) ? null : named;
     }
 

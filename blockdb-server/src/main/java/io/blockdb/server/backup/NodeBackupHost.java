@@ -42,8 +42,9 @@ final class NodeBackupHost implements BackupHost {
      * @param id random, so that a restored directory has another one
      * @param url where the backup was last seen; empty if it never was
      * @param keyId of the key that encrypted it; or empty
+     * @param refusal why the server must not start with that URL; or empty
      */
-    private record WriterFile(String id, String url, String keyId) {}
+    private record WriterFile(String id, String url, String keyId, String refusal) {}
 
     NodeBackupHost(Node node, boolean clustered, Path dataDirectory, String url, String keyId) {
         this.node = node;
@@ -129,16 +130,40 @@ final class NodeBackupHost implements BackupHost {
     }
 
     /** Records that the URL has a backup. */
-    void rememberBackup() throws IOException {
-        if (!remembered && !file().equals(new WriterFile(file().id(), url, keyId))) {
-            write(new WriterFile(file().id(), url, keyId));
+    synchronized void rememberBackup() throws IOException {
+        if (!remembered && !file().equals(new WriterFile(file().id(), url, keyId, ""))) {
+            write(new WriterFile(file().id(), url, keyId, ""));
         }
         remembered = true;
     }
 
+    /** Records that the backup at the URL is ahead. */
+    synchronized void rememberRefusal(String reason) throws IOException {
+        remembered = true;
+        write(new WriterFile(file().id(), url, keyId, reason.replace('\n', ' ')));
+    }
+
+    /** Repeats what {@link #rememberRefusal} has recorded for a URL. */
+    static void requireNoRefusal(Path directory, String url) throws IOException {
+        WriterFile file = read(directory);
+        if (file != null && file.url().equals(url) && !file.refusal().isEmpty()) {
+            throw new BackupRefusedException(file.refusal()
+                    + ". An earlier start has found that. To compare again, delete " + directory.resolve(FILE_NAME));
+        }
+    }
+
+    boolean isNewToBackup() throws IOException {
+        return !hasSeen(directory, url);
+    }
+
+    /** Whether the operator has restored the past, and only reads it. */
+    boolean isOfThePast() {
+        return Files.exists(directory.resolve("PAST"));
+    }
+
     private synchronized WriterFile file() throws IOException {
         WriterFile file = read(directory);
-        return file != null ? file : write(new WriterFile(UUID.randomUUID().toString(), "", ""));
+        return file != null ? file : write(new WriterFile(UUID.randomUUID().toString(), "", "", ""));
     }
 
     private static @Nullable WriterFile read(Path directory) throws IOException {
@@ -147,7 +172,11 @@ final class NodeBackupHost implements BackupHost {
                 ? new String(Files.readAllBytes(path), UTF_8).lines().toList()
                 : List.of();
         return lines.size() >= 2
-                ? new WriterFile(lines.get(0), lines.get(1), lines.size() > 2 ? lines.get(2) : "")
+                ? new WriterFile(
+                        lines.get(0),
+                        lines.get(1),
+                        lines.size() > 2 ? lines.get(2) : "",
+                        lines.size() > 3 ? lines.get(3) : "")
                 : null;
     }
 
@@ -155,7 +184,7 @@ final class NodeBackupHost implements BackupHost {
     private synchronized WriterFile write(WriterFile file) throws IOException {
         Files.writeString(
                 directory.resolve(FILE_NAME),
-                file.id + "\n" + file.url + "\n" + file.keyId + "\n",
+                file.id + "\n" + file.url + "\n" + file.keyId + "\n" + file.refusal,
                 StandardOpenOption.CREATE,
                 StandardOpenOption.TRUNCATE_EXISTING,
                 StandardOpenOption.SYNC);

@@ -28,6 +28,7 @@ public final class BucketEndReader {
         return new BackupEnd.Shard(
                 checkpoint == null ? null : checkpoint.origin().ledgerId(),
                 shard.end().blocks(),
-                shard.end().lastHash());
+                shard.end().lastHash(),
+                shard.end().time());
     }
 }

@@ -66,6 +66,7 @@ public final class BucketFiles {
             damage.add(new CorruptionException(BucketMark.NAME, 0, 0, "the mark is damaged"));
         }
         note(BucketNote.WRITER);
+        note(BucketNote.BREAKS);
         BucketNote members = note(BucketNote.MEMBERS);
         if (!members.text().isEmpty()) {
             sink.put(MemberList.FILE_NAME, members.text().getBytes(UTF_8));

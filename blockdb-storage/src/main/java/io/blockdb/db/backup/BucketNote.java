@@ -20,6 +20,7 @@ record BucketNote(
     static final String WRITER = BucketObjects.VALUES + "writer/";
     static final String MEMBERS = BucketObjects.VALUES + "members/";
     static final String COPIES = BucketObjects.VALUES + "copies/";
+    static final String BREAKS = BucketObjects.VALUES + "breaks/";
 
     static final String INVENTORY = BucketObjects.VALUES + "inventory/";
 

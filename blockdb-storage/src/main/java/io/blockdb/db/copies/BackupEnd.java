@@ -16,13 +16,21 @@ import org.jspecify.annotations.Nullable;
  * @param copies the backup copies that the backup lists
  */
 public record BackupEnd(String url, List<Shard> shards, CopyList copies) {
-    /** @param ledger null if the backup has no checkpoint that names it */
-    public record Shard(@Nullable LedgerId ledger, long blocks, Hash lastHash) {}
+    /**
+     * @param ledger null if the backup has no checkpoint that names it
+     * @param time of the last block
+     */
+    public record Shard(@Nullable LedgerId ledger, long blocks, Hash lastHash, long time) {}
 
     /** Reads a ledger, as {@code BackupSource.frames} does. */
     @FunctionalInterface
     public interface Frames {
         List<byte[]> read(long from, long end) throws IOException;
+    }
+
+    /** The time of the newest block, in microseconds since the Unix epoch. */
+    public long time() {
+        return shards.stream().mapToLong(Shard::time).max().orElse(0);
     }
 
     /** Whether this may be the backup of a ledger. */
@@ -50,7 +58,8 @@ public record BackupEnd(String url, List<Shard> shards, CopyList copies) {
             throw new BackupRefusedException("the continuous backup " + url + " is ahead: it has " + end.blocks()
                     + " blocks, and " + name
                     + (blocks < end.blocks() ? " has only " + blocks : " has another block " + (shorter - 1))
-                    + ". So erased values and revoked rights may be back, and holds may be gone."
+                    + ". If you have left blocks out on purpose, with --at or --salvage, set a new backup.url."
+                    + " Otherwise erased values and revoked rights may be back, and holds may be gone."
                     + " To get these blocks, move the data directory away, and run 'blockdb-cli -d DIR restore " + url
                     + "'; that leaves out what was written here since. To give them up, set a new backup.url, and"
                     + " repeat their erasures, holds and revoked rights");

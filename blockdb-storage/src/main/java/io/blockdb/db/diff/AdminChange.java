@@ -152,8 +152,7 @@ record AdminChange(ReadView view, TableName table, byte[] key, byte @Nullable []
 
     private String ledgerBreak() throws IOException {
         StateTable.Place place = place(view);
-        return Break.parse(Objects.requireNonNull(after), "").sentence()
-                + (place.shards() > 1 ? " (shard " + place.shard() + ")" : "");
+        return Break.parse(Objects.requireNonNull(after), "").sentence(place.shard(), place.shards());
     }
 
     private String definition() throws IOException {

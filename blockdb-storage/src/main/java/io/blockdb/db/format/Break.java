@@ -135,8 +135,13 @@ public record Break(Kind kind, long blocks, long since, long at, String subject,
             case RESUMED -> "Resumed the erasure of old values, which had waited because of the break after " + block;
             case UNAUTHENTICATED -> "Began to take writes without authentication, although the ledger has principals";
             case AUTHENTICATED -> "Required authentication for writes again";
-            case STOLEN_KEY -> "Reported the signing key " + subject + " as stolen. It counts only up to " + block;
+            case STOLEN_KEY -> "Reported the signing key " + subject + " as stolen. It counts at most up to " + block;
         };
+    }
+
+    /** The same, with its shard if there are several. */
+    public String sentence(int shard, int shards) {
+        return sentence() + (shards > 1 ? " (shard " + shard + ")" : "");
     }
 
     private static String time(long micros) {

@@ -18,6 +18,7 @@ import io.blockdb.db.RestoreRequest;
 import io.blockdb.db.RestoreResult;
 import io.blockdb.db.TransactionOutcome;
 import io.blockdb.db.backup.BucketAudit;
+import io.blockdb.db.backup.BucketBreakList;
 import io.blockdb.db.backup.BucketFiles;
 import io.blockdb.db.backup.BucketFormat.End;
 import io.blockdb.db.backup.BucketFormat.Point;
@@ -26,6 +27,7 @@ import io.blockdb.db.backup.BucketObjects;
 import io.blockdb.db.backup.LossReport;
 import io.blockdb.db.backup.MissingBackupKeys;
 import io.blockdb.db.backup.PackCatalog;
+import io.blockdb.db.copies.BreakList;
 import io.blockdb.db.format.Break;
 import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.format.FileCopies;
@@ -95,8 +97,9 @@ public final class BucketRestore implements BucketAudit.Receiver {
      *
      * @param layout null if it is no shard
      * @param parts those of transactions that have not ended
+     * @param breaks those that are entries
      */
-    private record ShardState(@Nullable ShardLayout layout, List<OpenPart> parts) {}
+    private record ShardState(@Nullable ShardLayout layout, List<OpenPart> parts, List<Break> breaks) {}
 
     public BucketRestore(
             BucketObjects objects,
@@ -198,7 +201,7 @@ public final class BucketRestore implements BucketAudit.Receiver {
             List<ShardState> states = new ArrayList<>();
             for (int shard = 0; shard < ledgers.size(); shard++) {
                 try (RestoredLedger ledger = opener.open(place(shard), options)) {
-                    states.add(new ShardState(ledger.layout(), ledger.openParts()));
+                    states.add(new ShardState(ledger.layout(), ledger.openParts(), ledger.writtenBreaks()));
                     protections.survey(ledger);
                 }
                 if (!check(states.get(shard), shard, report.ledgers())) {
@@ -226,6 +229,7 @@ public final class BucketRestore implements BucketAudit.Receiver {
             throws IOException {
         delete(PROGRESS);
         long now = options.environment().clock().micros();
+        BreakList noted = BucketBreakList.read(objects);
         for (int shard = 0; shard < states.size(); shard++) {
             if (result.isReadOnly()) {
                 try (RestoredLedger ledger = opener.open(place(shard), options)) {
@@ -235,15 +239,32 @@ public final class BucketRestore implements BucketAudit.Receiver {
             }
             LedgerId id = result.report().ledgers().get(shard).ledgerId();
             List<Break> thefts = protections.thefts(id);
-            target.recordBreak(place(shard), thefts, ledgers.get(shard).end(), now);
+            End end = ledgers.get(shard).end();
+            List<Break> earlier = new ArrayList<>(thefts);
+            for (Break each : noted.of(shard)) {
+                boolean written =
+                        states.get(shard).breaks().stream().map(Break::key).anyMatch(each.key()::equals);
+                if (!written
+                        && (each.kind() == Break.Kind.STOLEN_KEY
+                                ? protections.takesNotedTheft(each, notes)
+                                : concerns(each, end))) {
+                    earlier.add(each);
+                }
+            }
+            target.recordBreak(place(shard), earlier, end, now);
             if (!thefts.isEmpty()) {
-                // A continuous backup has only entries, so the next restore would forget a theft that still waits.
+                // The ledger has forked anyway, and only an entry gets signed.
                 try (RestoredLedger ledger = opener.open(place(shard), options)) {
                     ledger.writeBreaks();
                 }
             }
         }
         return result.isReadOnly() ? result.with(protections.report()) : result;
+    }
+
+    /** A loss follows its last block at once. Any other break belongs to the next block. */
+    private static boolean concerns(Break earlier, End restored) {
+        return earlier.kind().isLoss() ? earlier.blocks() <= restored.blocks() : earlier.blocks() < restored.blocks();
     }
 
     /** A read of a locked key ends the part first if its home has decided. In a read-only database it could not. */

@@ -73,6 +73,9 @@ final class LaterProtections {
 
     final Map<TableName, Change<RetentionRule>> periods = new TreeMap<>();
 
+    /** The newest periods of each table, which may be shorter. They are only listed. */
+    final Map<TableName, Change<RetentionRule>> lastPeriods = new TreeMap<>();
+
     /** By id, with the grants that each has had all the time. */
     final Map<String, Change<Principal>> principals = new TreeMap<>();
 
@@ -178,10 +181,11 @@ final class LaterProtections {
     }
 
     private void periods(byte[] key, byte[] value, Source source) throws CorruptionException {
-        periods.merge(
-                TableName.of(new String(key, UTF_8)),
-                new Change<>(RetentionTable.parse(value), source),
-                (old, next) -> tightened(old, longer(old.state(), next.state()), source));
+        TableName table = TableName.of(new String(key, UTF_8));
+        Change<RetentionRule> change = new Change<>(RetentionTable.parse(value), source);
+        lastPeriods.merge(
+                table, change, (old, next) -> source.time() < old.source().time() ? old : next);
+        periods.merge(table, change, (old, next) -> tightened(old, longer(old.state(), next.state()), source));
     }
 
     private void principalOrToken(byte[] key, byte[] value, Source source) throws CorruptionException {
@@ -212,7 +216,7 @@ final class LaterProtections {
         keys.put(entry.key(), new Change<>(entry, source));
     }
 
-    /** The other breaks concern blocks that the restored ledger lacks. */
+    /** The other breaks tighten nothing. A restore takes those that concern its blocks from the note of the backup. */
     private void theft(byte[] unusedKey, byte[] value, Source source) throws CorruptionException {
         Break theft = Break.parse(value, SystemTables.RESTORE_AUTHOR);
         if (theft.kind() == Break.Kind.STOLEN_KEY) {

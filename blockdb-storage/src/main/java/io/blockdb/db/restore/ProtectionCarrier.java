@@ -26,6 +26,8 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * Carries the protections of the blocks that a restore leaves out into the restored ledgers, and lists those that it must
@@ -121,21 +123,34 @@ final class ProtectionCarrier {
      */
     void carryInto(RestoredLedger ledger, long now) throws IOException {
         for (ProtectionPlan.Step step : ProtectionPlan.of(ledger, toCarry, tables, names)) {
-            try {
-                if (!step.batch().isEmpty()) {
-                    write(ledger, step.batch());
-                }
-                carried.add(step.sentence());
-                keysChanged |= step.batch().stream().anyMatch(Operation.RetireKey.class::isInstance);
-            } catch (RefusedException e) {
-                leftOut.add(step.sentence() + ": " + e.getMessage());
-            }
+            carry(ledger, step);
         }
         for (ProtectionPlan.Step step : ProtectionPlan.of(ledger, toList, tables, names)) {
-            (step.batch().isEmpty() ? carried : leftOut).add(step.sentence());
+            // Such a step erases no secret, because a repeated erasure has done that. So the password or token is dead
+            // anyway.
+            if (step.batch().stream().allMatch(Operation.RevokeToken.class::isInstance)) {
+                carry(ledger, step);
+            } else {
+                leftOut.add(step.sentence());
+            }
+        }
+        for (LaterProtections later : List.of(toCarry, toList)) {
+            leftOut.addAll(ProtectionPlan.skipped(ledger, later, tables, names));
         }
         for (Account account : ledger.accounts()) {
             hasAdmin |= account.principal().isAdmin() && canLogIn(ledger, account, now);
+        }
+    }
+
+    private void carry(RestoredLedger ledger, ProtectionPlan.Step step) throws IOException {
+        try {
+            if (!step.batch().isEmpty()) {
+                write(ledger, step.batch());
+            }
+            carried.add(step.sentence());
+            keysChanged |= step.batch().stream().anyMatch(Operation.RetireKey.class::isInstance);
+        } catch (RefusedException e) {
+            leftOut.add(step.sentence() + ": " + e.getMessage());
         }
     }
 
@@ -173,6 +188,20 @@ final class ProtectionCarrier {
                 .filter(theft -> theft.source().ledger().equals(ledger))
                 .map(LaterProtections.Change::state)
                 .toList();
+    }
+
+    /** Whether to take a theft that only the note of the backup has. Nothing signs that note, so the operator is told. */
+    boolean takesNotedTheft(Break theft, Consumer<String> notes) {
+        if (Stream.of(toCarry, toList)
+                .map(later -> later.thefts.get(theft.subject()))
+                .anyMatch(known -> known != null && known.state().blocks() <= theft.blocks())) {
+            return false;
+        }
+        notes.accept("an unsigned note of the backup says that key " + theft.subject() + " was stolen. "
+                + (carriesProved
+                        ? "The key stays marked. If that is forged, restore again with --salvage --skip-later-protections"
+                        : "That is not carried over"));
+        return carriesProved;
     }
 
     private String sentence(LaterProtections.Change<Break> theft) {

@@ -90,6 +90,30 @@ final class ProtectionPlan {
         return plan.steps;
     }
 
+    /** The holds and periods that are in force at the end of the backup, and that {@link #of} gives no step. */
+    static List<String> skipped(
+            RestoredLedger ledger, LaterProtections later, Set<TableName> tables, Map<String, String> names)
+            throws IOException {
+        String noTable = ": the table did not exist yet";
+        List<String> sentences = new ArrayList<>();
+        later.standingHolds.forEach((id, placed) -> {
+            if (!tables.contains(id.table())) {
+                sentences.add(text(id.name(), placed.state()) + placed.source().text(names) + noTable);
+            }
+        });
+        for (Map.Entry<TableName, Change<RetentionRule>> last : later.lastPeriods.entrySet()) {
+            TableName table = last.getKey();
+            RetentionRule rule = last.getValue().state();
+            String fact = text(table, rule) + last.getValue().source().text(names);
+            if (!tables.contains(table)) {
+                sentences.add(fact + noTable);
+            } else if (!LaterProtections.longer(ledger.rule(table), rule).equals(rule)) {
+                sentences.add(fact + ": that erases values sooner");
+            }
+        }
+        return sentences;
+    }
+
     private void add(String fact, Source source, List<Operation> batch) {
         steps.add(new Step(fact + source.text(names), batch));
     }
@@ -139,11 +163,20 @@ final class ProtectionPlan {
             name = hold.name().substring(0, Math.min(hold.name().length(), NAME_STEM_MAX)) + "-" + number;
         }
         standing.put(name, id);
-        String keys = hold.prefix().length == 0 ? "" : "the prefix '" + new String(hold.prefix(), UTF_8) + "' of ";
         add(
-                "hold " + name + " covers " + keys + "table " + hold.table() + remark,
+                text(name, hold) + remark,
                 placed.source(),
                 inTable(hold.table(), new Operation.PlaceHold(name, hold.table(), hold.prefix(), hold.reason())));
+    }
+
+    private static String text(String name, Operation.PlaceHold hold) {
+        String keys = hold.prefix().length == 0 ? "" : "the prefix '" + new String(hold.prefix(), UTF_8) + "' of ";
+        return "hold " + name + " covers " + keys + "table " + hold.table();
+    }
+
+    private static String text(TableName table, RetentionRule rule) {
+        return "table " + table + " has --keep " + RetentionRule.text(rule.keep()) + " and --erase-after "
+                + RetentionRule.text(rule.eraseAfter());
     }
 
     private void periods() throws IOException {
@@ -154,8 +187,7 @@ final class ProtectionPlan {
                     LaterProtections.longer(before, change.getValue().state());
             if (tables.contains(table) && !rule.equals(before)) {
                 add(
-                        "table " + table + " has --keep " + RetentionRule.text(rule.keep()) + " and --erase-after "
-                                + RetentionRule.text(rule.eraseAfter()),
+                        text(table, rule),
                         change.getValue().source(),
                         inTable(
                                 table,

@@ -11,6 +11,7 @@ import io.blockdb.db.Options;
 import io.blockdb.db.RetentionRule;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.TransactionOutcome;
+import io.blockdb.db.format.Break;
 import io.blockdb.proof.ShardLayout;
 import java.io.Closeable;
 import java.io.IOException;
@@ -56,6 +57,9 @@ public interface RestoredLedger extends Closeable {
     /** Commits a batch in the name of the restore. Raises the level of the rules if the batch needs that. */
     void write(List<Operation> operations) throws IOException;
 
-    /** Turns the waiting breaks into entries now. */
+    /** The breaks that are entries. */
+    List<Break> writtenBreaks() throws IOException;
+
+    /** Turns the waiting breaks into entries now. A theft gets the end that its key has in this history. */
     void writeBreaks() throws IOException;
 }

@@ -79,7 +79,7 @@ public final class Breaks {
     /** The written breaks in the order of their keys, and then those that wait. */
     public List<Break> all() throws IOException {
         List<Break> ofFile = stored(); // First, because a break moves from there into the ledger.
-        return ofFile.isEmpty() ? Collections.unmodifiableList(written()) : union(written(), ofFile);
+        return ofFile.isEmpty() ? written() : union(written(), ofFile);
     }
 
     /** The breaks that are no entries yet, oldest first. */
@@ -194,8 +194,8 @@ public final class Breaks {
         return stored;
     }
 
-    /** Reads the table again only if it may have changed. */
-    private List<Break> written() throws IOException {
+    /** The breaks that are entries. Reads the table again only if it may have changed. */
+    public List<Break> written() throws IOException {
         if (state.level() < BreaksTable.LEVEL) {
             return List.of();
         }
@@ -211,7 +211,7 @@ public final class Breaks {
             }
         }
         written = new Written(entries, all);
-        return all;
+        return Collections.unmodifiableList(all);
     }
 
     private static List<Break> union(List<Break> first, List<Break> second) {

@@ -117,7 +117,8 @@ public final class DiffCalls {
                 names,
                 next,
                 notes(answer),
-                answer.number("hidden", 0));
+                answer.number("hidden", 0),
+                answer.has("breaks") ? answer.items("breaks", String.class) : List.of());
     }
 
     private static SearchNotes notes(ResponseFields answer) throws IOException {

@@ -58,7 +58,12 @@ record DiffResource(LedgerResolver targets, SnapshotRead reading) {
             List<String> warnings =
                     tables != null && found.page().rows().isEmpty() ? unknownTable(now, tables.get(0)) : List.of();
             ActivityResult result = new ActivityResult(
-                    found.page(), found.names(), found.cursor(), found.notes().with(warnings), found.hidden());
+                    found.page(),
+                    found.names(),
+                    found.cursor(),
+                    found.notes().with(warnings),
+                    found.hidden(),
+                    found.breaks());
             HttpReplies.large(
                     ctx,
                     json -> new DiffJson(json, result.names(), HttpArguments.encoding(ctx))

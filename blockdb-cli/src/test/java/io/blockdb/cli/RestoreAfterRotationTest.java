@@ -1,5 +1,6 @@
 package io.blockdb.cli;
 
+import static io.blockdb.testing.Await.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -131,7 +132,9 @@ final class RestoreAfterRotationTest {
         assertHas(run(0, "-d", path("db"), "key", "list", "--stolen", id), "is recorded");
         run(0, "-d", path("db"), "key", "save", path("saved"));
         upload("db", "begun-late");
-        run(0, "-d", path("past"), "restore", path("begun-late"), "--at", "1");
+        String said = run(0, "-d", path("past"), "restore", path("begun-late"), "--at", "1", "--key", list);
+        assertFalse(said.contains("retires a key"), said);
+        assertHas(restore(0, "begun-late", "--at", "1", "--key", list, "--skip-later-protections"), "retires a key");
         Files.delete(temp.resolve("past/PAST"));
         run(0, "-d", path("past"), "key", "load", path("saved"));
         run(0, "-d", path("past"), "checkpoint");
@@ -141,6 +144,7 @@ final class RestoreAfterRotationTest {
 
         assertHas(run(0, "key", "list"), " stolen");
         assertHas(run(0, "log", "--scope", "admin"), "Changes after block 1 of ");
+        assertTrue(run(0, "log").lines().anyMatch(line -> line.endsWith("It counts at most up to block 1")));
         run(0, "verify");
     }
 
@@ -180,5 +184,40 @@ final class RestoreAfterRotationTest {
         assertHas(said, "NOT carried over");
         run(0, "get", "early0");
         run(1, "get", "middle0");
+    }
+
+    @Test
+    @Tag("full")
+    void threeMembersSignAgainWithTheKeysThatWereCarried() throws Exception {
+        List<String> members = List.of("a", "b", "c");
+        try (Site site = new Site(temp.resolve("site"), 1)) {
+            site.start(members, Map.of("backup.url", site.path("bucket")));
+            site.run("--url", site.url("a"), "put", "early", "v");
+            await(() -> site.run("--url", site.url("a"), "key").out().lines().count(), keys -> keys == 3);
+            String then = site.awaitUpload(members).toString();
+            for (String member : members) {
+                site.run("--url", site.url(member), "key", "rotate");
+                site.run("-d", site.path(member), "key", "save", site.path("keys-" + member));
+            }
+            String keys = site.run("--url", site.url("c"), "key").out();
+            site.awaitUpload(members);
+            site.stop();
+            for (String member : members) {
+                Directories.delete(Path.of(site.path(member)));
+            }
+
+            site.run("-d", site.path("a"), "restore", site.path("bucket"), "--at", then);
+            Files.delete(Path.of(site.path("a/PAST")));
+            assertEquals(keys, site.run("-d", site.path("a"), "key").out());
+            site.run("-d", site.path("a"), "key", "load", site.path("keys-a"));
+            site.start(members, Map.of());
+            for (String member : members) {
+                String url = site.url(member);
+                site.run("--url", url, "put", member, "v");
+                String receipt = site.save("receipt", site.eventually("--url", url, "receipt", member));
+                site.run("check", receipt, "--key", site.save("list", site.run("--url", url, "key", "list")));
+            }
+            site.run("--url", site.url("c"), "verify");
+        }
     }
 }

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
@@ -118,6 +119,39 @@ final class ResumeErasureTest {
                             == 6);
             assertEquals(shards, logged(site, "b", token, RESTORED));
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void logShowsWaitingBreaksAndASecondRestoreKeepsThem(int shards) throws Exception {
+        try (Site site = new Site(temp, shards)) {
+            site.start(List.of("a"), Map.of("database.backup_dir", site.path("backups")));
+            site.run("--url", site.url("a"), "backup", "nightly");
+            site.stop();
+            site.run("-d", site.path("b"), "restore", site.path("backups/nightly"));
+            site.start(List.of("b"), Map.of("backup.url", site.path("bucket")));
+            assertEquals(shards, warned(site.run("--url", site.url("b"), "log")));
+            site.awaitUpload(List.of("b"));
+            site.stop();
+
+            site.run("-d", site.path("c"), "restore", site.path("bucket"));
+            site.start(List.of("c"), Map.of());
+            String url = site.url("c");
+            assertEquals(2L * shards, warned(site.run("--url", url, "log", "--scope", "admin")));
+            site.run("--url", url, "table", "create", "later");
+            assertEquals(2L * shards, warned(site.run("--url", url, "log")));
+            assertEquals(0, warned(site.run("--url", url, "log", "--scope", "admin")), "they are entries now");
+            assertEquals(
+                    0,
+                    warned(site.run("--url", url, "log", "--from", Instant.now().toString())));
+        }
+    }
+
+    private static long warned(CliHarness.Result log) {
+        return log.err()
+                .lines()
+                .filter(line -> line.contains("has a break: " + RESTORED))
+                .count();
     }
 
     private static long logged(Site site, String name, String token, String part) {

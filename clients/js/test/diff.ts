@@ -134,6 +134,7 @@ describe("diff", { timeout: 240_000, concurrency: true }, () => {
       assert.deepEqual(await all(db.diff({ table, author: "ann", kinds: ["deleted"] })), []);
     }
     await plain.put("4", "v", { table, onBehalfOf: "cy", reference: "overrules another user | also T-3" });
+    await plain.put("5", "v", { table, onBehalfOf: "ann", reference: "T-3" });
     const proved = new BlockDb(silent.url, { keys, proved: true });
     await assert.rejects(all(proved.diff({ table, author: "/ann#T-3" })), { code: "EntriesLeftOut" });
   });

@@ -112,5 +112,6 @@ def test_no_list_clears_one_of_several_users(proxy: Proxy, keys: str, db: blockd
             assert not list(client.diff(table=name, author="/ann#T-3"))
             assert not list(client.diff(table=name, author="ann", kinds=["deleted"]))
     db.put("4", "v", table=name, on_behalf_of="cy", reference="overrules another user | also T-3")
+    db.put("5", "v", table=name, on_behalf_of="ann", reference="T-3")
     with blockdb.Client(proxy.url, keys=keys, proved=True) as proved, pytest.raises(ValueError, match="overruled"):
         list(proved.diff(table=name, author="/ann#T-3"))

@@ -13,6 +13,8 @@ import io.blockdb.db.open.Components;
 import io.blockdb.db.open.DatabaseOpener;
 import io.blockdb.db.results.ErasurePage;
 import io.blockdb.db.state.ReadView;
+import io.blockdb.db.totals.TotalsChecker;
+import io.blockdb.db.totals.TotalsRecorder;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.CheckpointVerifier.KeyEnd;
 import io.blockdb.proof.ConsistencyProof;
@@ -63,6 +65,7 @@ import org.jspecify.annotations.Nullable;
 public final class BlockDb implements AutoCloseable {
     private final Components parts;
     private final Engine engine;
+    private final TotalsChecker totals;
     private final Transactions transactions;
     private final ShardLedger shard;
     private final RetentionSweeper sweeper;
@@ -70,6 +73,7 @@ public final class BlockDb implements AutoCloseable {
 
     private BlockDb(Components parts) {
         this.parts = parts;
+        this.totals = new TotalsChecker(parts.state, TotalsRecorder.STEPS_PER_CALL);
         this.engine = new Engine(parts.state, parts.appender, parts.totals, () -> ifOpen().signing);
         this.transactions =
                 new Transactions(this::present, parts.state.catalog(), parts.writePath, parts.state.timings());
@@ -769,7 +773,9 @@ public final class BlockDb implements AutoCloseable {
      * @throws CannotSignException if this database has other blocks, or cannot sign
      */
     public Checkpoint cosign(Checkpoint signed) throws IOException {
-        return ifOpen().provers.cosign(signed);
+        Checkpoint own = ifOpen().provers.cosign(signed);
+        totals.requireTrue(signed); // Only now is it certain that this member has all the blocks.
+        return own;
     }
 
     /**

@@ -15,6 +15,8 @@ import io.blockdb.db.rules.TotalsTable;
 import io.blockdb.db.totals.TotalsRecorder;
 import io.blockdb.io.Environment;
 import io.blockdb.io.MemoryFileSystem;
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.evidence.EntryCount;
 import io.blockdb.proof.evidence.Totals;
 import io.blockdb.service.ReceiptRights;
 import io.blockdb.testing.Seed;
@@ -220,6 +222,50 @@ class TotalsTest {
 
         String found = failures(db).toString();
         assertTrue(found.contains("expected 5 entries with 3 keys, found " + entries + " with " + keys), found);
+    }
+
+    private Checkpoint signedCount(long start, long end) throws IOException {
+        return db.engine()
+                .signCount(
+                        db.checkpoint(),
+                        new EntryCount(
+                                EntryCount.hashOf(TITLES),
+                                start,
+                                end,
+                                db.engine().count(TITLES, start, end)));
+    }
+
+    @Test
+    void aMemberSignsNoCountBetweenTotalsThatHideACorrection() throws IOException {
+        fill(db, 0, 3);
+        long closing = blocks();
+        fill(db, 3, 5);
+        long honest = blocks();
+        db.engine().totals().record(TITLES, closing, honest, true);
+        db.put(TITLES, bytes("k0"), bytes("corrected"));
+        long end = blocks();
+        propose(new Totals(end, 6, 6));
+
+        for (int round = 0; round < 2; round++) {
+            assertEquals(
+                    2, EntryCount.in(db.cosign(signedCount(closing, honest))).entries());
+            Checkpoint count = signedCount(closing, end);
+            String refusal = assertThrows(CannotSignException.class, () -> db.cosign(count))
+                    .getMessage();
+            assertTrue(refusal.contains("expected 3 writes and 2 new keys, found 3 and 3"), refusal);
+        }
+    }
+
+    @Test
+    @Tag("gate")
+    void aMemberThatDoesNotLeadRecordsTotalsForAll() throws Exception {
+        try (TwoMembers members = new TwoMembers()) {
+            ProvedFixture.createProved(members.first);
+            fill(members.first, 0, 3);
+            long end = members.second.engine().publishedBlocks();
+            assertTrue(members.second.engine().totals().record(TITLES, 1, end, true));
+            assertTrue(members.first.engine().totals().sequence(TITLES, end) > 0);
+        }
     }
 
     @Test

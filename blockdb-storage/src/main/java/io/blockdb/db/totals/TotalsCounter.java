@@ -27,10 +27,12 @@ final class TotalsCounter {
     private final long start;
 
     private final long end;
-    private final boolean hadKeys;
+    private final boolean hasPast;
     private long entries;
     private long keys;
     private long passed;
+    private boolean done;
+
     private byte @Nullable [] countedKey;
 
     /** Where the count continues. */
@@ -44,48 +46,56 @@ final class TotalsCounter {
         this.blocks = blocks;
         this.start = state.ledger().pointAt(earlier.blocks()).entries();
         this.end = state.ledger().pointAt(blocks).entries();
-        this.hadKeys = earlier.keys() > 0;
+        this.hasPast = earlier.blocks() > Totals.NONE.blocks();
         this.entries = earlier.entries();
         this.keys = earlier.keys();
+        this.done = state.scanner().next(table, start) >= end;
+    }
+
+    long blocks() {
+        return blocks;
     }
 
     /**
-     * Continues the count. After any other exception, this object is of no use.
+     * Continues the count, also after a failed read.
      *
      * @param steps about how many entries of the index it may pass
      * @throws CheckpointPendingException if another call must read the rest
      */
     Totals count(long steps) throws IOException {
-        if (state.scanner().next(table, start) >= end) {
-            return new Totals(blocks, entries, keys);
-        }
-        try (EntryCursor at = state.index().cursorSince(table, start)) {
-            long left = steps;
-            for (boolean there = at.seek(nextKey, nextSequence); there; there = at.next()) {
-                if (left <= 0) {
-                    nextKey = at.key();
-                    nextSequence = at.sequence();
-                    throw new CheckpointPendingException("the count of the totals of table '" + table + "' at block "
-                            + (blocks - 1) + " is pending: " + passed
-                            + " entries are read. Ask again, and it continues there");
-                }
-                passed++;
-                left -= at.sequence() >= start && at.sequence() < end ? add(at.key()) : 1;
+        if (!done) {
+            try (EntryCursor at = state.index().cursorSince(table, start)) {
+                pass(at, steps);
             }
+            done = true;
         }
         return new Totals(blocks, entries, keys);
     }
 
+    private void pass(EntryCursor at, long steps) throws IOException {
+        long left = steps;
+        for (boolean there = at.seek(nextKey, nextSequence); there; there = at.next()) {
+            if (left <= 0) {
+                throw new CheckpointPendingException(
+                        "the count of the totals of table '" + table + "' at block " + (blocks - 1) + " is pending: "
+                                + passed + " entries are read. Ask again, and it continues there");
+            }
+            byte[] key = at.key();
+            left -= at.sequence() >= start && at.sequence() < end ? add(key) : 1;
+            passed++;
+            nextKey = key;
+            nextSequence = at.sequence() - 1;
+        }
+    }
+
     /** Counts an entry, and returns the steps that it took. */
     private int add(byte[] key) throws IOException {
-        entries++;
-        if (Arrays.equals(key, countedKey)) {
-            return 1;
-        }
-        countedKey = key;
-        if (!hadKeys || state.index().get(table, key, start - 1) == null) {
+        boolean first = !Arrays.equals(key, countedKey);
+        if (first && (!hasPast || state.index().get(table, key, start - 1) == null)) {
             keys++;
         }
-        return hadKeys ? STEPS_PER_LOOKUP : 1;
+        entries++;
+        countedKey = key;
+        return first && hasPast ? STEPS_PER_LOOKUP : 1;
     }
 }

@@ -133,12 +133,13 @@ final class EvidenceQuestionTest {
         String from =
                 "--from " + assertSays("ends with block ([0-9.]+)", run(0, "checkpoint --roots --ledger " + ledger));
         String asked = "--threshold " + threshold + " -t pay ";
+        assertSays("\"level\":11", run(0, "get level -t _format"));
 
         assertSays("add --allow-empty", evidence(1, from));
         assertFalse(Files.exists(temp.resolve("e.html")));
         evidence(0, from + " --allow-empty");
         assertSays("✓ pay, from .*: no change", check(0, asked + from));
-        assertSays("count in .* is true", run(0, "verify --evidence ./e.html"));
+        assertSays("has the true answer", run(0, "verify --evidence ./e.html"));
 
         run(0, "put in another-table");
         String idle = from + " --to "
@@ -154,7 +155,7 @@ final class EvidenceQuestionTest {
         assertFalse(decoded().contains("secret"));
         assertFalse(decoded().lines().findFirst().orElseThrow().contains("{}"), "JavaScript of 0.3.0 cannot parse it");
         assertSays("answers another question", check(1, asked + from + " --author ann"));
-        assertSays("count in .* is true", run(0, "verify --evidence ./e.html"));
+        assertSays("has the true answer", run(0, "verify --evidence ./e.html"));
 
         for (String filter : List.of(" --author ann", " --reference T-1", " --where total>900", " --prefix k2")) {
             evidence(0, from + filter);
@@ -164,18 +165,24 @@ final class EvidenceQuestionTest {
         }
         evidence(0, from + " --author ann");
         check(0, "--author ann");
+        assertSays("has the true answer", run(0, "verify --evidence ./e.html"));
         assertSays("answers another question", check(1, "--author bob"));
         allFourClaims(from);
         misspeltFiltersClearNobody(from);
         evidence(0, "--where total>900 --sum total");
         assertSays("Signed: .*1 record .*total: 950\n", check(0, asked + "--where total>900"));
         assertFalse(decoded().contains("note"));
+        assertSays("has the true answer", run(0, "verify --evidence ./e.html"));
+        evidence(0, "k2");
+        assertSays("has the true answer", run(0, "verify --evidence ./e.html"));
+        evidence(0, "--question log --from 2020-01-01");
+        assertSays("has the true answer", run(0, "verify --evidence ./e.html"));
 
         assertSays("the server has chosen.*no key of another record", evidence(0, from + " --without-completeness"));
         assertFalse(Pattern.compile("\\{\"(count|roots|totals|state)\"")
                 .matcher(decoded())
                 .find());
-        assertSays("has no count", run(2, "verify --evidence ./e.html"));
+        assertSays("has the true answer", run(0, "verify --evidence ./e.html"));
         assertSays("--from or --to", evidence(2, "--to 2200-01-01"));
     }
 

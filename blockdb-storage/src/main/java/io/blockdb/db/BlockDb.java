@@ -681,7 +681,7 @@ public final class BlockDb implements AutoCloseable {
 
     /** Proofs that a revision is the newest, that a key is absent, or that a list is complete. */
     public ProvedTables provedTables() {
-        return new ProvedTables(ifOpen().provers, parts.writePath);
+        return new ProvedTables(ifOpen().provers, parts.totals, parts.writePath);
     }
 
     /** All signing keys of this ledger, active and retired, oldest first. */

@@ -3,6 +3,7 @@ package io.blockdb.db;
 import io.blockdb.base.TableName;
 import io.blockdb.db.commit.WritePath;
 import io.blockdb.db.stateproofs.TableProvers;
+import io.blockdb.db.totals.TotalsRecorder;
 import io.blockdb.proof.StateProof;
 import io.blockdb.proof.StateQuestion;
 import java.io.IOException;
@@ -26,10 +27,12 @@ public final class ProvedTables {
     public static final int LIMIT_MAX = 1000;
 
     private final TableProvers provers;
+    private final TotalsRecorder totals;
     private final WritePath writePath;
 
-    ProvedTables(TableProvers provers, WritePath writePath) {
+    ProvedTables(TableProvers provers, TotalsRecorder totals, WritePath writePath) {
         this.provers = provers;
+        this.totals = totals;
         this.writePath = writePath;
     }
 
@@ -57,6 +60,23 @@ public final class ProvedTables {
      */
     public void build(TableName table, CopyProgress progress) throws IOException {
         provers.build(table, progress);
+    }
+
+    /**
+     * Records how many entries and keys the table has ever had, for evidence of a period. Release 0.4.0 cannot open the ledger
+     * afterwards.
+     *
+     * @return false if this database may not write them, for example because it is a backup copy
+     */
+    public boolean recordTotals(TableName table) throws IOException {
+        long end = totals.present(table);
+        for (; ; ) {
+            try {
+                return totals.record(table, end, end, true);
+            } catch (CheckpointPendingException e) {
+                // The next call continues the count.
+            }
+        }
     }
 
     /**

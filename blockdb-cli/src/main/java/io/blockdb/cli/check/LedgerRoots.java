@@ -6,18 +6,13 @@ import io.blockdb.base.Hash;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.backend.DatabaseProvider;
-import io.blockdb.cli.backend.PendingCount;
 import io.blockdb.cli.backend.ShardDirectories;
 import io.blockdb.cli.backend.remote.RemoteDatabase;
 import io.blockdb.cli.options.RemoteShards;
 import io.blockdb.cli.options.RootCommand;
-import io.blockdb.client.AsOf;
 import io.blockdb.client.wire.ProofCalls;
-import io.blockdb.db.ActivityQuery;
 import io.blockdb.db.BlockDb;
-import io.blockdb.db.DiffQuery;
 import io.blockdb.db.LedgerKey;
-import io.blockdb.db.RecordChange;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.CheckpointVerifier.KeyEnd;
 import io.blockdb.proof.ConsistencyProof;
@@ -27,9 +22,6 @@ import io.blockdb.proof.ProofException;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.ReceiptVerifier;
 import io.blockdb.proof.ShardLayout;
-import io.blockdb.service.ActivityRequest;
-import io.blockdb.service.ActivityResult;
-import io.blockdb.service.Moment;
 import io.blockdb.text.CountFormat;
 import java.io.IOException;
 import java.util.List;
@@ -38,7 +30,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys, the earlier roots and the counts of each ledger of a database, in a directory or on a server. It changes no directory.
+ * The keys and the earlier roots of each ledger of a database, in a directory or on a server. It changes no directory.
  *
  * <p>Threading: one thread.
  */
@@ -152,32 +144,6 @@ public final class LedgerRoots {
             }
             return db.consistency(from, to);
         }
-    }
-
-    /** Counts the entries of a table from block {@code start} to before block {@code end}. A server must list them. */
-    public long count(LedgerId ledger, TableName table, long start, long end) throws IOException {
-        if (server == null) {
-            try (BlockDb db = open(shardOf(ledger))) {
-                return PendingCount.repeat(() -> db.engine().count(table, start, end));
-            }
-        }
-        Moment now = server.ledger(ledger, false).now();
-        ActivityQuery writes = ActivityQuery.of(
-                table,
-                DiffQuery.of(table)
-                        .only(RecordChange.Kind.ADDED, RecordChange.Kind.CHANGED, RecordChange.Kind.DELETED)
-                        .keysOnly());
-        long count = 0;
-        String cursor = null;
-        do {
-            ActivityResult result = now.activity(
-                    new ActivityRequest(
-                            AsOf.height(start - 1).point(), AsOf.height(end - 1).point(), writes, cursor),
-                    id -> true);
-            count += result.page().rows().size();
-            cursor = result.cursor();
-        } while (cursor != null);
-        return count;
     }
 
     /** A server of a release without shards knows no name for its ledger. */

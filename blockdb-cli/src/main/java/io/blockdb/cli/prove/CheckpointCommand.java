@@ -2,7 +2,9 @@ package io.blockdb.cli.prove;
 
 import io.blockdb.base.TableName;
 import io.blockdb.cli.backend.DatabaseProvider;
+import io.blockdb.cli.backend.EmbeddedDatabase;
 import io.blockdb.cli.backend.remote.RemoteDatabase;
+import io.blockdb.cli.backend.remote.RemotePeriods;
 import io.blockdb.cli.definitions.PreviousLedgers;
 import io.blockdb.cli.options.BaseCommand;
 import io.blockdb.cli.options.RemoteShards;
@@ -31,7 +33,8 @@ import picocli.CommandLine.Option;
             "it later. With shards, --ledger is needed.",
             "",
             "Use --roots when the books close. It first records in the ledger how many entries each proved table",
-            "has, in all shards. Then 'evidence --from' can prove that it shows every later write.",
+            "has, in all shards. Once an admin has done that, readers and auditors get proved evidence of any",
+            "period too. Release 0.4.0 cannot open the database afterwards.",
             "",
             "--previous prints what 'import --definitions' has recorded: the last checkpoint of the database that",
             "this one continues. If that had shards, there is one for each, and --ledger chooses among them.",
@@ -92,6 +95,9 @@ public final class CheckpointCommand extends BaseCommand {
                     for (ProofCalls calls : ledgers) {
                         server.execute(calls.state(StateQuestion.prefix(table, new byte[1]), 1));
                     }
+                    new RemotePeriods(server).recordTotals(table);
+                } else {
+                    boolean unused = EmbeddedDatabase.engine(db).provedTables().recordTotals(table);
                 }
             }
             return "the roots of " + CountFormat.format(tables.size(), "proved table")

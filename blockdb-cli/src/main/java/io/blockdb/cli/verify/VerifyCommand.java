@@ -142,10 +142,10 @@ public final class VerifyCommand extends SentenceCommand {
     @Option(
             names = "--evidence",
             paramLabel = "FILE",
-            description = "Compare the ledger with the evidence of a period, and count its writes again.")
+            description = "Ask the question of an evidence file again, and compare its rows and breaks.")
     private @Nullable String evidence;
 
-    private @Nullable EvidenceRecount recount;
+    private @Nullable EvidenceCheck evidenceCheck;
     private boolean announced;
 
     @Override
@@ -157,7 +157,7 @@ public final class VerifyCommand extends SentenceCommand {
             throw new UsageException(
                     "--evidence needs the whole database as it is: leave out --repair, and the options that verify a part");
         }
-        recount = evidence == null ? null : EvidenceRecount.read(session(), evidence);
+        evidenceCheck = evidence == null ? null : EvidenceCheck.read(session(), evidence);
         VerifyScope scope = scope();
         Verification found = verifyAll(scope);
         VerifyReport report = found.total();
@@ -174,8 +174,9 @@ public final class VerifyCommand extends SentenceCommand {
         if (list != null && report.valid()) {
             report = new KeyListCheck(new LedgerRoots(root(), database())).addTo(report, list, scope.claims());
         }
-        if (recount != null && report.valid()) {
-            report = recount.addTo(report, new LedgerRoots(root(), database()));
+        boolean sound = report.valid();
+        if (evidenceCheck != null && sound) {
+            report = evidenceCheck.addTo(report, root(), database());
         }
         boolean valid = report.valid();
         if (format == OutputFormat.JSON) {
@@ -190,8 +191,14 @@ public final class VerifyCommand extends SentenceCommand {
             }
         }
         out().flush();
-        if (!report.valid()) {
+        if (!sound) {
             printReport(report);
+        } else if (!valid) {
+            messages()
+                    .line(
+                            messages().style().bad("✗")
+                                    + " The database is intact, but the evidence file differs from it. Keep the file, and do not rely on it");
+            show(report);
         }
         if (format == OutputFormat.TABLE) {
             report.notes().stream()
@@ -319,10 +326,10 @@ public final class VerifyCommand extends SentenceCommand {
 
     private List<RootClaim> claims() throws IOException {
         List<VerifierKey> keys = TrustedKeys.parse("--verifier-key", verifierKeys);
-        if (checkpoints.isEmpty() && recount == null && !keys.isEmpty()) {
+        if (checkpoints.isEmpty() && evidenceCheck == null && !keys.isEmpty()) {
             throw new UsageException("--verifier-key needs --checkpoint");
         }
-        List<RootClaim> claims = new ArrayList<>(recount == null ? List.of() : recount.claims(keys));
+        List<RootClaim> claims = new ArrayList<>(evidenceCheck == null ? List.of() : evidenceCheck.claims(keys));
         for (Path file : checkpoints) {
             if (Files.size(file) > CHECKPOINT_LENGTH_MAX) {
                 throw new UsageException(

@@ -137,7 +137,7 @@ final class SealedAnswerTest {
     @ValueSource(ints = {1, 2})
     void aFalseCountProvesNothingAndVerifyFindsIt(int shards) throws Exception {
         begin(shards, false);
-        assertSays("is true", verify(file("true", lines)), 0);
+        assertSays("has the true answer", verify(file("true", lines)), 0);
         String lowered = lowered("last");
         assertSays("as counted by 1 signer", check(file("lowered", lowered), 1), 0);
         assertSays(NOT_PROVED, check(file("lowered", lowered), 2), 0);

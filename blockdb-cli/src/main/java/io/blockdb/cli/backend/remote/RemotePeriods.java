@@ -1,0 +1,66 @@
+package io.blockdb.cli.backend.remote;
+
+import io.blockdb.base.TableName;
+import io.blockdb.cli.backend.PendingCount;
+import io.blockdb.client.wire.ApiProblem;
+import io.blockdb.client.wire.CallException;
+import io.blockdb.client.wire.ProofCalls;
+import io.blockdb.evidence.EvidenceChecker;
+import io.blockdb.evidence.EvidencePage;
+import io.blockdb.proof.MalformedException;
+import io.blockdb.proof.ProofException;
+import io.blockdb.service.ReadPoint;
+import io.blockdb.service.Recording;
+import java.io.IOException;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** Reaches the totals and the breaks of a server through the evidence of a question whose answer is empty. */
+public record RemotePeriods(RemoteDatabase server) {
+    /** The smallest key, in base64. No record lies between it and itself. */
+    private static final String KEY = "AA==";
+
+    /** Has the present totals of a proved table recorded in all shards, as far as the server and the caller's rights allow. */
+    public void recordTotals(TableName table) throws IOException {
+        ReadPoint now = ReadPoint.NOW.cut(server.now().cut());
+        byte[] unused = evidence(table, now, now, Map.of(), true);
+    }
+
+    /**
+     * The source and the breaks of a period; null if the server is too old to tell them.
+     *
+     * @param to has a cut. A time alone could make the server add a block
+     */
+    public @Nullable Recording recording(TableName table, @Nullable ReadPoint from, ReadPoint to) throws IOException {
+        byte[] file = evidence(table, from, to, Map.of("from_key", KEY, "to_key", KEY), false);
+        try {
+            return file == null
+                    ? null
+                    : EvidenceChecker.checkWithOwnKeys(EvidencePage.open(file).data())
+                            .recording();
+        } catch (MalformedException | ProofException e) {
+            throw new IOException("the server's evidence of the breaks is not valid: " + e.getMessage(), e);
+        }
+    }
+
+    /** Null if the server runs release 0.4.0 or an older one. */
+    private byte @Nullable [] evidence(
+            TableName table, @Nullable ReadPoint from, ReadPoint to, Map<String, String> filters, boolean complete)
+            throws IOException {
+        Map<String, @Nullable String> question = new TreeMap<>(filters);
+        question.put("question", "diff");
+        question.put("from", from == null ? null : from.text());
+        question.put("to", to.text());
+        try {
+            return PendingCount.repeat(() -> server.send(ProofCalls.evidence(table, question, complete, true)));
+        } catch (CallException e) {
+            ApiProblem problem = e.problem();
+            if (problem != null
+                    && (problem.isUnknownRoute() || problem.message().contains("unknown query parameter 'version'"))) {
+                return null;
+            }
+            throw e;
+        }
+    }
+}

@@ -1,0 +1,112 @@
+package io.blockdb.cli.verify;
+
+import io.blockdb.base.LedgerId;
+import io.blockdb.cli.backend.DatabaseProvider;
+import io.blockdb.cli.backend.ShardDirectories;
+import io.blockdb.cli.backend.remote.RemoteDatabase;
+import io.blockdb.cli.backend.remote.RemotePeriods;
+import io.blockdb.cli.check.LedgerRoots;
+import io.blockdb.cli.check.ProofInput;
+import io.blockdb.cli.options.CliSession;
+import io.blockdb.cli.options.RemoteShards;
+import io.blockdb.cli.options.RootCommand;
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.Principals;
+import io.blockdb.db.RootClaim;
+import io.blockdb.db.VerifyReport;
+import io.blockdb.evidence.AuditFindings;
+import io.blockdb.evidence.Evidence;
+import io.blockdb.evidence.EvidenceAudit;
+import io.blockdb.evidence.EvidenceChecker;
+import io.blockdb.proof.MalformedException;
+import io.blockdb.proof.ProofException;
+import io.blockdb.proof.VerifierKey;
+import io.blockdb.service.BreakReader;
+import io.blockdb.service.LocalStore;
+import io.blockdb.service.Replica;
+import io.blockdb.service.Store;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+
+/** {@code verify --evidence}: runs an {@link EvidenceAudit} in a directory or on a server. It adds nothing to a ledger. */
+record EvidenceCheck(String file, Evidence evidence) {
+    /** Only shard 0 knows the principals. */
+    private record Shard(BlockDb database, Principals principals) implements Replica {}
+
+    static EvidenceCheck read(CliSession session, String file) throws IOException {
+        try (ProofInput input = new ProofInput(session, file)) {
+            return new EvidenceCheck(
+                    file, EvidenceChecker.checkWithOwnKeys(input.evidence().data()));
+        } catch (MalformedException | ProofException e) {
+            throw new IOException(
+                    "--evidence: " + file + " is no valid evidence file, so nothing was verified: " + e.getMessage(),
+                    e);
+        }
+    }
+
+    /** The file's checkpoints. The comparison says nothing about the file unless the ledgers continue them. */
+    List<RootClaim> claims(List<VerifierKey> keys) {
+        return evidence.parts().stream()
+                .map(part -> new RootClaim(file, part.beginning().head(), keys))
+                .toList();
+    }
+
+    /** The report of a sound database, with a failure for each difference. */
+    VerifyReport addTo(VerifyReport report, RootCommand root, DatabaseProvider source) throws IOException {
+        List<LedgerId> ledgers = new LedgerRoots(root, source).ledgers();
+        RemoteDatabase server = RemoteShards.serverOf(source);
+        AuditFindings found;
+        try {
+            found = server != null
+                    ? onServer(server, ledgers)
+                    : inDirectory(
+                            new ShardDirectories(Objects.requireNonNull(source.directory()), root.options()),
+                            ledgers.size(),
+                            new ArrayList<>());
+        } catch (IllegalArgumentException e) {
+            throw new IOException(
+                    "--evidence: the question of " + file + " cannot be asked here: " + e.getMessage(), e);
+        }
+        return new VerifyReport(
+                report.blocks(),
+                report.entries(),
+                report.bytes(),
+                report.micros(),
+                report.direct(),
+                found.differences().stream()
+                        .map(text -> new VerifyReport.Failure(file, 0, -1, text))
+                        .toList(),
+                found.omitted(),
+                Stream.concat(report.notes().stream(), found.notes().stream()).toList());
+    }
+
+    private AuditFindings onServer(RemoteDatabase server, List<LedgerId> ledgers) throws IOException {
+        List<Store> stores = new ArrayList<>();
+        for (LedgerId ledger : ledgers) {
+            stores.add(server.ledger(ledger, false).store());
+        }
+        return EvidenceAudit.of(evidence, stores, new RemotePeriods(server)::recording);
+    }
+
+    /** Opens the shards that are not open yet, and compares. The records of a follower may lie in any of them. */
+    private AuditFindings inDirectory(ShardDirectories directories, int shards, List<BlockDb> open) throws IOException {
+        if (open.size() == shards) {
+            return EvidenceAudit.of(
+                    evidence,
+                    open.stream()
+                            .map(db -> new LocalStore(new Shard(db, open.get(0).principals())))
+                            .toList(),
+                    (table, from, to) -> BreakReader.of(open, from, to).recording(table));
+        }
+        if (!directories.held().contains(open.size())) {
+            throw new IOException("shard " + open.size() + " is not in this directory: ask a server, with --url");
+        }
+        try (BlockDb db = directories.open(open.size())) {
+            open.add(db);
+            return inDirectory(directories, shards, open);
+        }
+    }
+}

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.blockdb.cli.output.ExitCode;
+import io.blockdb.evidence.Verdict;
 import io.blockdb.testing.Sample;
 import io.blockdb.testing.Seed;
 import io.blockdb.testing.lies.BodyEdit;
@@ -160,7 +161,10 @@ final class CheckCommandTest {
     void recognisesEachKind(String file, @Nullable String question, String verdict, String foreign) throws IOException {
         String check = question == null ? "check" : "check " + question;
         String printed = succeed(check + " --key @key @" + file);
-        assertTrue(printed.contains(verdict) && printed.contains("Not proved: "), printed);
+        assertTrue(
+                printed.contains(verdict)
+                        && printed.contains(file.equals("evidence") ? Verdict.LIMITS : "Not proved: "),
+                printed);
 
         cli.input(("\uFEFF" + Files.readString(temp.resolve(file)).replace("\n", "\r\n")).getBytes(UTF_16LE));
         assertEquals(printed, succeed(check + " --key @key -"));

@@ -20,11 +20,12 @@ final class ExpiredSinceTest {
     @Test
     void theNoteNamesTheOptionOnlyIfItHelps(@TempDir Path temp) throws Exception {
         CliHarness cli = new CliHarness(temp);
-        cli.run("put", "kept", "{}").done();
-        String height = cli.run("put", "offer", "{}", "--ttl", "2s", "-o", "json")
+        cli.run("table", "create", "t", "--policy", "versioned").done();
+        cli.run("put", "kept", "{}", "-t", "t").done();
+        String height = cli.run("put", "offer", "{}", "-t", "t", "--ttl", "2s", "-o", "json")
                 .done()
                 .replaceAll("(?s).*\"height\":(\\d+).*", "$1");
-        Await.await("the expiry", () -> cli.run("get", "offer").exit() == 1);
+        Await.await("the expiry", () -> cli.run("get", "offer", "-t", "t").exit() == 1);
         assertNotes(cli, " --at " + height);
         try (Server server = Server.start(ServerConfig.of(
                 Map.of("database.data_dir", temp.toString(), "server.port", "0", "server.shutdown_timeout", "0s")))) {
@@ -35,16 +36,16 @@ final class ExpiredSinceTest {
     }
 
     private static void assertNotes(CliHarness cli, String at) {
-        for (String read : List.of("get offer", "scan", "scan --count", "find", "find --count")) {
+        for (String read : List.of("get offer -t t", "scan -t t", "scan --count -t t", "find t", "find t --count")) {
             assertTrue(hasNote(cli, read + at), read);
             assertFalse(hasNote(cli, read + at + " --since-expired"), read);
             assertFalse(hasNote(cli, read), read);
         }
-        assertFalse(hasNote(cli, "get never" + at));
-        assertFalse(hasNote(cli, "scan --prefix k" + at));
-        assertEquals("1\n", cli.run(("scan --count" + at).split(" ")).out());
+        assertFalse(hasNote(cli, "get never -t t" + at));
+        assertFalse(hasNote(cli, "scan --prefix k -t t" + at));
+        assertEquals("1\n", cli.run(("scan --count -t t" + at).split(" ")).out());
         assertEquals(
-                "2\n", cli.run(("scan --count --since-expired" + at).split(" ")).done());
+                "2\n", cli.run(("scan --count --since-expired -t t" + at).split(" ")).done());
     }
 
     private static boolean hasNote(CliHarness cli, String command) {

@@ -35,6 +35,9 @@ abstract class FollowFixture {
 
     static final String SLOT = "blockdb_postgres";
 
+    /** Begins the author of an entry that the follower has made itself. */
+    static final String OWN = "/the follower#";
+
     /** A text that PostgreSQL cannot compress, and so stores outside of its row. */
     static final String LONG = "(SELECT string_agg(md5(i::text), '') FROM generate_series(1, 300) i)";
 

@@ -1,5 +1,7 @@
 package io.blockdb.cli;
 
+import java.time.temporal.ChronoUnit;
+import java.time.Instant;
 import static io.blockdb.testing.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -93,6 +95,19 @@ class FollowHistoryIT extends FollowFixture {
         oracle.verify(client);
     }
 
+    @Test
+    @Tag("full")
+    void aSignalLetsTheFollowerRecordTheTime() throws Exception {
+        sync("t");
+        start("-t t");
+        awaitMessage("up to date");
+        long signalled = ChronoUnit.MICROS.between(Instant.EPOCH, Instant.now());
+        signal("TERM");
+        follower.waitFor();
+        String position = records(client, "postgres_position").get("position");
+        assertTrue(Long.parseLong(position.replaceAll(".*\"reached\":(\\d+).*", "$1")) > signalled, position);
+    }
+
     /** The rows of a chunk are more than the sockets hold. So a plain query would keep its lock. */
     @Test
     @Tag("full")
@@ -132,6 +147,18 @@ class FollowHistoryIT extends FollowFixture {
         oracle.migrateBesideWriters(() -> null);
         says(0, "Recorded", follow("--once"));
         oracle.verify(client);
+    }
+
+    @Test
+    @Tag("previous-release")
+    void aGapUnderThePreviousReleaseBecomesABreak() throws Exception {
+        previous(0, "--once -t t");
+        query("ALTER PUBLICATION " + SLOT + " DROP TABLE t; DELETE FROM t WHERE id = 1");
+        previous(0, "--once --repair");
+        says(0, "nothing records how far", cli.run("diff", "-t", "public.t"));
+        sync("t");
+        says(0, PreviousRelease.IS_0_3 ? "nothing records how far" : "has a gap", cli.run("diff", "-t", "public.t"));
+        assertFalse(cli.run("diff", "-t", "public.t", "--from", Instant.now().toString()).err().contains("may be missing"));
     }
 
     /** A rule stops the previous release between two parts. With a short-lived row, that is between its trace and its part. */

@@ -28,11 +28,12 @@ class FollowMigrationTest extends FollowFixture {
         query("SELECT pg_logical_emit_message(true, 'blockdb', '{\"user\":\"" + user + "\"}'); " + statement);
     }
 
-    /** Each entry as its author and its value, with single quotes. */
+    /** Each entry as its user and its value, with single quotes. */
     private List<String> steps(String table, String key) {
         List<String> steps = new ArrayList<>();
         client.history(Key.of("public." + table, key))
-                .forEach(each -> steps.add((each.author() + " " + (each.deletion() ? "DELETED" : each.text()))
+                .forEach(each -> steps.add(((each.author().startsWith(OWN) ? "" : each.author()) + " "
+                                + (each.deletion() ? "DELETED" : each.text()))
                         .replace('"', '\'')
                         .strip()));
         return steps;

@@ -83,7 +83,7 @@ class FollowReadingTest extends FollowFixture {
         sync("t", "u");
         has("mark: may include a migration\n", show(marked));
         has("@@ changed public.u 1\n-v: \"a\"\n+v: \"A\"\n\ntransaction " + apart + ", part 2, by bob\n", show(apart));
-        has("part 1, the rows as a migration left them\n", show(apart));
+        has("part 1, the rows as a migration left them, by the follower, reference migration\n", show(apart));
     }
 
     @Test

@@ -80,7 +80,7 @@ class FollowTriggerTest extends FollowFixture {
         List<String> authors = new ArrayList<>();
         client.history(Key.of("public." + table, Integer.toString(id)))
                 .forEach(each -> authors.add(each.author().replaceFirst("[ #]\\| may include.*", "")));
-        authors.removeIf(String::isEmpty);
+        authors.removeIf(author -> author.isEmpty() || author.startsWith(OWN));
         return authors;
     }
 

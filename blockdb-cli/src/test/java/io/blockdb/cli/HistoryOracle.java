@@ -359,7 +359,7 @@ final class HistoryOracle {
                                 author.endUser().matches("ann|hand.*"),
                                 author.reference().startsWith("database login"),
                                 entry.author());
-                        insert.setString(4, author.endUser().equals("ann") ? "" : author.endUser());
+                        insert.setString(4, author.endUser().matches("ann|the follower") ? "" : author.endUser());
                         insert.setBoolean(5, author.reference().contains("may include"));
                         insert.setString(6, entry.deletion() ? null : entry.text());
                         insert.addBatch();

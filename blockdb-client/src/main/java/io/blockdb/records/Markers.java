@@ -6,6 +6,9 @@ import io.blockdb.client.Table;
 import io.blockdb.db.JsonObjects;
 import io.blockdb.records.LedgerException.Reason;
 import io.blockdb.service.Bookkeeping;
+import io.blockdb.service.SourceRecords;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -131,6 +134,26 @@ record Markers(Backend ledger) {
         }
     }
 
+    /** Records that a table gets its changes from a source, unless the ledger knows that. */
+    void writeTable(String table, String source, Instant firstChange) {
+        writeTime(key(SourceRecords.TABLE_PREFIX + table + "/" + source), firstChange);
+    }
+
+    /** Records that the ledger has a source's transactions up to a time. Its relays share one record a minute. */
+    void writeReached(String source, Instant time) {
+        writeTime(key(SourceRecords.REACHED_PREFIX + source + "/" + time.truncatedTo(ChronoUnit.MINUTES)), time);
+    }
+
+    private void writeTime(Key key, Instant time) {
+        if (ledger.find(key).isEmpty()) {
+            writeOnce(
+                    List.of(),
+                    key,
+                    hidden(key, Map.of("micros", ChronoUnit.MICROS.between(Instant.EPOCH, time))),
+                    Author.NONE);
+        }
+    }
+
     /** Returns once these markers are on disk, and with them their batches. The result has the newest of each shard. */
     List<String> requireSynced(List<String> ids) {
         List<String> newest = sync(ids);
@@ -164,7 +187,7 @@ record Markers(Backend ledger) {
     }
 
     /** A value that {@code log} leaves out. */
-    private static byte[] hidden(Key key, Map<String, String> fields) {
+    private static byte[] hidden(Key key, Map<String, ?> fields) {
         return Bookkeeping.tag(key.bytes(), null, JsonObjects.toBytes(fields));
     }
 }

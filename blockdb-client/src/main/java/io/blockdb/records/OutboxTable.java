@@ -49,6 +49,9 @@ record OutboxTable(DataSource source) {
      */
     record Rows(List<Row> oldest, boolean more, LastMove before) {}
 
+    /** The ids by which a source and its ledger know each other. */
+    record Pairing(String ledger, String source) {}
+
     private interface Work<T> {
         T with(Connection connection) throws SQLException;
     }
@@ -94,7 +97,7 @@ record OutboxTable(DataSource source) {
                         + " PRIMARY KEY, id VARCHAR(36) NOT NULL, bytes INT NOT NULL, content "
                         + (mysql ? "MEDIUMBLOB" : "BYTEA") + " NOT NULL)" + engine,
                 "CREATE TABLE IF NOT EXISTS blockdb_outbox_target (seq INT PRIMARY KEY, id VARCHAR(36) NOT NULL,"
-                        + " moves BIGINT NOT NULL, last_ids TEXT)" + engine);
+                        + " source_id VARCHAR(36) NOT NULL, moves BIGINT NOT NULL, last_ids TEXT)" + engine);
     }
 
     static void insert(Connection connection, byte[] content) {
@@ -204,20 +207,23 @@ record OutboxTable(DataSource source) {
         });
     }
 
-    /** The id of the ledger that gets the rows. The first relay sets it; one that tries at the same moment fails once. */
-    String target(String ifFirst) {
+    /** Says which ledger gets the rows. The first relay sets it; one that tries at the same moment fails once. */
+    Pairing target(String ifFirst) {
         return transact("read or set blockdb_outbox_target", connection -> {
-            try (PreparedStatement select = connection.prepareStatement("SELECT id FROM blockdb_outbox_target");
+            try (PreparedStatement select =
+                            connection.prepareStatement("SELECT id, source_id FROM blockdb_outbox_target");
                     ResultSet found = select.executeQuery()) {
                 if (found.next()) {
-                    return found.getString(1);
+                    return new Pairing(found.getString(1), found.getString(2));
                 }
             }
             try (PreparedStatement insert = connection.prepareStatement(
-                    "INSERT INTO blockdb_outbox_target (seq, id, moves) VALUES (1, ?, 0)")) {
-                insert.setString(1, ifFirst);
+                    "INSERT INTO blockdb_outbox_target (seq, id, source_id, moves) VALUES (1, ?, ?, 0)")) {
+                Pairing first = new Pairing(ifFirst, UUID.randomUUID().toString());
+                insert.setString(1, first.ledger());
+                insert.setString(2, first.source());
                 insert.executeUpdate();
-                return ifFirst;
+                return first;
             }
         });
     }

@@ -40,7 +40,7 @@ import java.util.concurrent.atomic.AtomicLong;
 final class RowMover {
     private static final int THREADS = 32;
     private static final int GROUP_MAX = 256;
-    private static final long IDLE_CHECK_NANOS = TimeUnit.MINUTES.toNanos(1);
+    private static final long RECORD_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private final OutboxTable table;
     private final Backend ledger;
@@ -58,7 +58,12 @@ final class RowMover {
     private final AtomicLong moved = new AtomicLong();
     private volatile Instant completeUntil = Instant.now();
     private String target = "";
-    private long nextIdleCheck = System.nanoTime();
+    private String source = "";
+
+    /** The tables that the ledger was lately seen to know as this source's. */
+    private final Set<String> knownTables = new HashSet<>();
+
+    private long nextRecord = System.nanoTime();
 
     RowMover(OutboxTable table, Backend ledger) {
         this.table = table;
@@ -80,6 +85,8 @@ final class RowMover {
     boolean moveSome() {
         Instant began = Instant.now();
         OutboxTable.Rows rows = table.read();
+        boolean recordIsDue = System.nanoTime() - nextRecord >= 0
+                && !(rows.oldest().isEmpty() && rows.before().ids().isEmpty());
         if (!rows.oldest().isEmpty()) {
             completeUntil = decode(rows.oldest().get(0)).transaction().time();
             requireTarget();
@@ -90,15 +97,30 @@ final class RowMover {
             } finally {
                 remove(written, rows.before());
             }
-        } else if (!rows.before().ids().isEmpty() && System.nanoTime() - nextIdleCheck >= 0) {
+        } else if (recordIsDue) {
             requireTarget();
             requireKept(rows.before().ids());
-            nextIdleCheck = System.nanoTime() + IDLE_CHECK_NANOS;
         }
         if (!rows.more()) {
             completeUntil = began;
         }
+        if (recordIsDue) {
+            resultOf(callers.submit(() -> markers.writeReached(source, completeUntil)));
+            knownTables.clear();
+            nextRecord = System.nanoTime() + RECORD_NANOS;
+        }
         return rows.more();
+    }
+
+    /** Without this record, an answer about a table would not say that its changes may be waiting in the source. */
+    private void recordTables(SourceTransaction transaction) {
+        for (Write write : transaction.writes()) {
+            String name = write.key().table();
+            if (!knownTables.contains(name)) {
+                resultOf(callers.submit(() -> markers.writeTable(name, source, transaction.time())));
+                knownTables.add(name);
+            }
+        }
     }
 
     /** Two ledgers would each get a part of the history, for example if each instance of an application embeds its own. */
@@ -107,7 +129,12 @@ final class RowMover {
         if (!found.equals(target)) {
             sync(List.of(Bookkeeping.SOURCE_KEY));
         }
-        target = table.target(found);
+        OutboxTable.Pairing pairing = table.target(found);
+        if (!source.equals(pairing.source())) {
+            knownTables.clear();
+        }
+        source = pairing.source();
+        target = pairing.ledger();
         if (!found.equals(target)) {
             throw new LedgerException(
                     Reason.REFUSED,
@@ -126,6 +153,7 @@ final class RowMover {
     private void writeInGroups(List<Row> rows, List<Row> written) {
         while (written.size() < rows.size()) {
             List<Decoded> group = firstGroup(rows.subList(written.size(), rows.size()));
+            group.forEach(each -> recordTables(each.transaction()));
             int done = resultOf(callers.submit(() -> markers.writeSome(group)));
             group.subList(0, done).forEach(each -> written.add(each.row()));
             write(group.subList(done, group.size()), written);

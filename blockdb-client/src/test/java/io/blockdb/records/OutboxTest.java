@@ -1,5 +1,9 @@
 package io.blockdb.records;
 
+import io.blockdb.service.BreakReader;
+import java.time.temporal.ChronoUnit;
+import io.blockdb.service.ReadPoint;
+import io.blockdb.service.Recording;
 import static io.blockdb.records.RecordsContract.fails;
 import static io.blockdb.records.TestDatabase.texts;
 import static io.blockdb.testing.Await.await;
@@ -268,6 +272,19 @@ class OutboxTest {
     }
 
     @Test
+    void theLedgerLearnsWhichTablesAreRelayedAndUpToWhen() throws Exception {
+        commit("a", "1");
+        long committed = ChronoUnit.MICROS.between(Instant.EPOCH, Instant.now());
+        move();
+        try (BlockDb db = BlockDb.open(temp.resolve("data"), Options.defaults().withReadOnly(true))) {
+            Recording recording = BreakReader.of(List.of(db), null, ReadPoint.NOW).recording(TableName.of("notes"));
+            assertEquals(Recording.Source.OUTBOX, recording.source());
+            assertTrue(recording.loaded() <= committed && committed <= recording.reached(), recording::toString);
+            assertEquals(List.of(), recording.breaks());
+        }
+    }
+
+    @Test
     void theMarkerNamesADeleteOfAnUnknownRecord() throws Exception {
         commit(new Writes().delete(notes, "old").put(notes, "new", "1"));
         String id = waiting().get(0);
@@ -349,7 +366,8 @@ class OutboxTest {
         commit("b", "2");
         sql("CREATE TABLE saved AS SELECT * FROM blockdb_outbox");
         move((method, real) -> {
-            assertFalse(method.equals("write"), "a row needed its own request");
+            // The record of the reached time follows the rows.
+            assertFalse(method.equals("write") && !waiting().isEmpty(), "a row needed its own request");
             return real.call();
         });
         sql("INSERT INTO blockdb_outbox SELECT * FROM saved");

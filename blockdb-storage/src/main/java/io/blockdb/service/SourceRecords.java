@@ -182,13 +182,14 @@ public final class SourceRecords {
         });
         Map<String, Recording> found = new TreeMap<>();
         for (Map.Entry<String, TreeMap<Long, String>> table : tables.entrySet()) {
+            long first = table.getValue().firstKey();
             long reached = 0;
             for (String source : table.getValue().descendingMap().values()) {
                 reached = reached == 0 ? reachedBy(source) : reached;
             }
             found.put(
                     table.getKey(),
-                    new Recording(Source.OUTBOX, table.getValue().firstKey(), reached, List.of()));
+                    new Recording(Source.OUTBOX, first, reached, List.of(new Span(Kind.LOAD, 0, first, first))));
         }
         return found;
     }

@@ -174,5 +174,6 @@ final class BreakReaderTest {
         assertEquals(List.of(Kind.LAG), since(60));
         put(Bookkeeping.TABLE_OF_RELAY, "reached/one/2", "{'micros':" + ago(1) + "}");
         assertEquals(new Recording(Source.OUTBOX, ago(90), ago(1), List.of()), whole());
+        assertEquals(List.of(Kind.LOAD), since(91));
     }
 }

@@ -33,6 +33,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -258,8 +260,29 @@ public final class FollowCommand extends SentenceCommand {
             throws IOException, SQLException {
         try (TerminalReporter reporter = new TerminalReporter(session(), "Following");
                 FollowProgress progress = new FollowProgress(reporter, metricsFile)) {
-            new Follower(server(), selection, once, repair, failover, progress).run(url, chosen);
+            runUntilSignal(new Follower(server(), selection, once, repair, failover, progress), url, chosen);
             return "Recorded " + CountFormat.format(progress.written(), "change");
+        }
+    }
+
+    /** A signal leaves the follower two seconds to record the source's time. Without that record, the previous one counts. */
+    private static void runUntilSignal(Follower follower, PostgresUrl url, @Nullable FollowerName chosen)
+            throws IOException, SQLException {
+        CompletableFuture<Boolean> ended = new CompletableFuture<>();
+        Thread atExit = new Thread(() -> {
+            follower.stop();
+            ended.completeOnTimeout(false, 2, TimeUnit.SECONDS).join();
+        });
+        Runtime.getRuntime().addShutdownHook(atExit);
+        try {
+            follower.run(url, chosen);
+        } finally {
+            ended.complete(true);
+            try {
+                Runtime.getRuntime().removeShutdownHook(atExit);
+            } catch (IllegalStateException exiting) {
+                // The hook is running.
+            }
         }
     }
 

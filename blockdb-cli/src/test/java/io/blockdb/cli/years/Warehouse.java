@@ -36,7 +36,7 @@ final class Warehouse {
             execute("INSERT INTO stock VALUES (" + id + ", 10)");
             rows.add(new HashMap<>(Map.of("id", id, column, 10L)));
         }
-        rows.forEach(row -> expect(books, row, FOLLOWER));
+        rows.forEach(row -> expect(books, row, FOLLOWER + "/the follower#initial load"));
         follow(books);
     }
 
@@ -68,7 +68,7 @@ final class Warehouse {
         }
         String author = deliver(rows.get(0));
         expect(books, rows.get(0), author + " | may include a migration");
-        rows.stream().skip(1).forEach(row -> expect(books, row, FOLLOWER));
+        rows.stream().skip(1).forEach(row -> expect(books, row, FOLLOWER + "/the follower#repair"));
         follow(books);
         books.database().terminal(FOLLOWER).run("follow %s --check", postgres.url());
     }

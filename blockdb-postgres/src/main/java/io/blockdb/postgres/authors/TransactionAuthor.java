@@ -19,6 +19,9 @@ public final class TransactionAuthor {
     /** Searches warn of this end user: {@code JointAuthors} knows the text. */
     private static final String SEVERAL_USERS = "several users";
 
+    /** The end user of the entries that no transaction has made. */
+    private static final String FOLLOWER = "the follower";
+
     /** Joins references. {@code JointAuthors} knows this text too. */
     private static final String ALSO = " | also ";
 
@@ -156,7 +159,7 @@ public final class TransactionAuthor {
         if (!users.giveAuthor()) {
             return Author.NONE;
         }
-        String user = users.several ? SEVERAL_USERS : Author.endUserOf(users.first.name());
+        String user = users.several ? SEVERAL_USERS : endUserOf(users.first.name());
         List<String> all = new ArrayList<>(references);
         if (!users.several && users.first.kind() == Claim.Kind.LOGIN) {
             all.add(0, LOGIN);
@@ -173,6 +176,16 @@ public final class TransactionAuthor {
         }
         String rest = (all.size() > 1 ? ALSO + "others" : "") + end;
         return ifValid(user, rest.isEmpty() ? null : rest.strip());
+    }
+
+    /** The author of rows that the follower has found, and not seen change. Every list and receipt shows the occasion. */
+    public static Author ofFollower(String occasion) {
+        return Author.onBehalfOf(FOLLOWER, occasion);
+    }
+
+    /** No user can pass for the follower. No other name gets this escape, because its percent sign would be escaped. */
+    private static String endUserOf(String name) {
+        return name.equals(FOLLOWER) ? name.replace(" ", "%20") : Author.endUserOf(name);
     }
 
     private static Author ifValid(String user, @Nullable String reference) {

@@ -448,7 +448,7 @@ final class SourceTransaction {
                     partial(written.changes(), false),
                     Part.MIGRATION,
                     new HashMap<>(),
-                    Author.NONE,
+                    TransactionAuthor.ofFollower("migration"),
                     List.copyOf(corrections.values()),
                     new Notes());
             corrections.clear();

@@ -21,7 +21,6 @@ import io.blockdb.postgres.source.SourceCatalog;
 import io.blockdb.postgres.source.SourceTable;
 import java.io.IOException;
 import java.sql.SQLException;
-import java.time.Duration;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -30,7 +29,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -45,9 +43,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: one thread at a time.
  */
 public final class StampWatcher {
-
-    /** How often all stamps are read, so that a migration without any later change is noticed too. */
-    public static final Duration PERIOD = Duration.ofSeconds(10);
 
     private static final String NEW_OWNER =
             "the follower's publication has a new owner, and may have left changes out before";
@@ -339,7 +334,7 @@ public final class StampWatcher {
 
     /** A follower that has stopped at a position had read all stamps shortly before. */
     public static long since(Position position) {
-        return Math.max(0, position.latest() - 2 * TimeUnit.SECONDS.toMicros(PERIOD.toSeconds()));
+        return Position.checkedBefore(position.latest());
     }
 
     /** Says that the end of a table's doubt is durable. */

@@ -209,7 +209,7 @@ public final class Comparisons {
             FollowException e = halt.refusal;
             SourceTable table = watcher.found(name);
             // What the catalog shows costs nothing to check again.
-            job.pause = new Interval(table != null && table.problem() != null ? StampWatcher.PERIOD : HALTED_PAUSE);
+            job.pause = new Interval(table != null && table.problem() != null ? Position.STAMP_PERIOD : HALTED_PAUSE);
             job.halt = e;
             storeHalt(name, e.problem());
             progress.warn("the comparison of " + name + " is halted: " + e.withStatements());

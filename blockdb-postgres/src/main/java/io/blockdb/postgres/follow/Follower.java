@@ -40,9 +40,7 @@ public final class Follower {
     private static final long POLL_MILLIS = 100;
     private static final Duration QUEUE_TIME = Duration.ofMillis(50);
 
-    /** Without changes, the position is stored after this time, or after this much of the log. */
-    private static final Duration IDLE_PERIOD = Duration.ofMinutes(1);
-
+    /** Without changes, the position is stored with the source's time, or after this much of the log. */
     private static final long IDLE_BYTES = 64 << 20;
 
     private final LedgerServer server;
@@ -63,6 +61,8 @@ public final class Follower {
 
     /** Whether it has streamed, or has waited as a spare. Before that, a failure probably is a mistake in the arguments. */
     private boolean started;
+
+    private volatile boolean stopping;
 
     public Follower(
             LedgerServer server,
@@ -119,6 +119,11 @@ public final class Follower {
         }
     }
 
+    /** Lets {@link #run} return as soon as it has recorded the present time of the source. Any thread may call this. */
+    public void stop() {
+        stopping = true;
+    }
+
     private boolean tryLock(Source source) throws SQLException {
         boolean locked = source.tryLock();
         started |= !locked;
@@ -126,7 +131,7 @@ public final class Follower {
     }
 
     private <E extends Exception> void retry(E failure, boolean passing, @Nullable String message) throws E {
-        if (!passing || !started || once) {
+        if (!passing || !started || once || stopping) {
             throw failure;
         }
         progress.failed(String.valueOf(message));
@@ -170,7 +175,8 @@ public final class Follower {
             throws IOException, SQLException {
         StampWatcher watcher = new StampWatcher(source, writer, progress, admission != null);
         Comparisons comparisons = new Comparisons(source, watcher, writer, selection.secret(), progress);
-        watcher.readAll();
+        SourceClock clock = new SourceClock(source, watcher, writer);
+        long backlogEnd = clock.read();
         String slot = source.name().inSource();
         try (SqlSession replication = source.connectForReplication();
                 ChangeStream stream = new ChangeStream(replication, slot, source.name());
@@ -182,10 +188,11 @@ public final class Follower {
                         source.requireSlot(slot, writer.position().lsn()),
                         Long.MAX_VALUE)) {
             started = true;
-            long backlogEnd = Comparisons.emitWatermark(source);
             Interval queueing = new Interval(QUEUE_TIME);
-            Interval catalog = new Interval(StampWatcher.PERIOD);
-            Interval idle = new Interval(IDLE_PERIOD);
+            Interval catalog = new Interval(Position.STAMP_PERIOD);
+            // Whether a comparison has run since the clock was read, and whether it was read for the last time.
+            boolean compared = false;
+            boolean stopped = false;
             // A name may have a new holder at the start, after a poll, and once a dropped table is done.
             for (boolean admitting = true, done = false; !done; ) {
                 if (!assembler.advance(stream, writer.hasQueued() ? 0 : POLL_MILLIS) || queueing.isDue()) {
@@ -203,14 +210,21 @@ public final class Follower {
                 if (!assembler.isBetweenTransactions()) {
                     continue;
                 }
+                clock.step(assembler.position());
                 Position reached = assembler.position();
-                if (idle.isDue() || reached.lsn() - writer.position().lsn() > IDLE_BYTES) {
+                if (reached.lsn() - writer.position().lsn() > IDLE_BYTES) {
                     writer.store(reached);
                 }
                 repair &= reached.lsn() < backlogEnd;
                 promoted = false;
                 if (admission == null) {
                     done = reached.lsn() >= backlogEnd;
+                } else if (stopped) {
+                    done = clock.isRecorded();
+                } else if (stopping || (compared && !comparisons.isBusy())) {
+                    stopped = stopping;
+                    compared = false;
+                    clock.read();
                 } else if (catalog.isDue()) {
                     writer.flush();
                     writer.forgetValues();
@@ -224,8 +238,9 @@ public final class Follower {
                     }
                     triggers.run(source, writer.state());
                 } else {
+                    compared |= comparisons.isBusy();
                     admitting = comparisons.step(reached);
-                    done = once && !admitting && reached.lsn() >= backlogEnd && !comparisons.isBusy();
+                    done = once && !admitting && !compared && clock.isRecorded() && !comparisons.isBusy();
                 }
             }
             writer.store(assembler.position());

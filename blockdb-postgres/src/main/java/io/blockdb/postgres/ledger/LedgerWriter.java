@@ -9,6 +9,7 @@ import io.blockdb.client.wire.Write;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.RefusedException;
 import io.blockdb.postgres.LedgerServer;
+import io.blockdb.postgres.authors.TransactionAuthor;
 import io.blockdb.postgres.progress.FollowProgress;
 import io.blockdb.postgres.records.FollowState;
 import io.blockdb.postgres.records.Notes;
@@ -18,8 +19,6 @@ import io.blockdb.postgres.records.RowKey;
 import io.blockdb.postgres.records.RowStore;
 import io.blockdb.postgres.records.RowWrite;
 import io.blockdb.postgres.records.StoredRow;
-import io.blockdb.postgres.rows.RowFormat;
-import io.blockdb.postgres.source.FollowException;
 import io.blockdb.postgres.source.FollowerName;
 import io.blockdb.postgres.source.JsonText;
 import io.blockdb.postgres.source.Source;
@@ -313,6 +312,32 @@ public final class LedgerWriter implements RowStore {
         }
     }
 
+    /** The same, for a position that has every change up to a time of the source. */
+    public void storeReached(Position next, long micros) throws IOException {
+        flush();
+        storeEarlierBreaks();
+        own.reach(micros);
+        changeState(next, null);
+    }
+
+    /** Records that a table should be followed, but cannot be added yet. */
+    public void storeWaiting(String table) throws IOException {
+        flush();
+        storeEarlierBreaks();
+        commitInBatches(own.changedBreaks(table, TableBreaks::beforeLoad));
+    }
+
+    private void storeEarlierBreaks() throws IOException {
+        own.beginRequest();
+        commitInBatches(own.earlierBreaks(server, position));
+    }
+
+    private void commitInBatches(List<Write> writes) throws IOException {
+        if (!writes.isEmpty()) {
+            commit(position, commitAllButLastBatch(writes));
+        }
+    }
+
     @Override
     public void record(FollowState next, String kind, Map<String, String> details) throws IOException {
         flush();
@@ -334,8 +359,18 @@ public final class LedgerWriter implements RowStore {
             Notes notes)
             throws IOException {
         flush();
+        storeEarlierBreaks();
         String key = Part.keyAt(next, sequence + 1);
-        enqueue(new Part(next, kind, key, number, complete, details, Author.NONE, rows, notes));
+        enqueue(new Part(
+                next,
+                kind,
+                key,
+                number,
+                complete,
+                details,
+                TransactionAuthor.ofFollower(kind.equals(Part.COPY) ? "initial load" : "repair"),
+                rows,
+                notes));
         flush();
         rows.forEach(row -> recent.remove(row.key()));
     }
@@ -357,10 +392,21 @@ public final class LedgerWriter implements RowStore {
      * the source and that of the part, so a restart before it does the same work again.
      */
     private void changeState(Position next, @Nullable Part part) throws IOException {
+        storeEarlierBreaks();
+        List<Write> writes = commitAllButLastBatch(own.changedTables(position, next));
+        writes.addAll(own.changedSource(position, next));
+        if (part != null) {
+            writes.add(own.record(Part.keyAt(next, sequence + 1), part, Set.of(), part.notes()));
+        }
+        commit(next, writes);
+        position = next;
+    }
+
+    /** Returns the writes that are left. */
+    private List<Write> commitAllButLastBatch(List<Write> states) throws IOException {
         List<Write> writes = new ArrayList<>();
         int weight = 0;
-        own.beginRequest();
-        for (Write state : own.changedTables(position, next)) {
+        for (Write state : states) {
             if (weight > STATES_WEIGHT_MAX) {
                 commit(position, writes);
                 writes.clear();
@@ -369,12 +415,7 @@ public final class LedgerWriter implements RowStore {
             writes.add(state);
             weight += 512 + Objects.requireNonNull(state.value()).length;
         }
-        writes.addAll(own.changedSource(position, next));
-        if (part != null) {
-            writes.add(own.record(Part.keyAt(next, sequence + 1), part, Set.of(), part.notes()));
-        }
-        commit(next, writes);
-        position = next;
+        return writes;
     }
 
     /** @param at null only before the first position */
@@ -390,7 +431,7 @@ public final class LedgerWriter implements RowStore {
             sequence = at == null ? sequence : first;
             own.committed(all);
         } catch (RefusedException e) {
-            throw new OvertakenException(requireConflict(e));
+            throw new OvertakenException(Refusals.requireConflict(e));
         }
     }
 
@@ -443,7 +484,7 @@ public final class LedgerWriter implements RowStore {
                 attempt(chain);
                 return;
             } catch (RefusedException e) {
-                RefusedException conflict = requireConflict(e);
+                RefusedException conflict = Refusals.requireConflict(e);
                 if (attempt == ATTEMPTS
                         || StoredRow.read(server.now(), positionKey).sequence() != sequence) {
                     throw new OvertakenException(conflict);
@@ -452,14 +493,6 @@ public final class LedgerWriter implements RowStore {
                 forgetValues();
             }
         }
-    }
-
-    private static RefusedException requireConflict(RefusedException refusal) {
-        if (refusal.reason() != RefusedException.Reason.CONDITION_FAILED
-                && refusal.reason() != RefusedException.Reason.TABLE_CHANGED) {
-            throw refusal;
-        }
-        return refusal;
     }
 
     private void attempt(List<Batch> chain) throws IOException {
@@ -532,7 +565,7 @@ public final class LedgerWriter implements RowStore {
                             .commit()
                             .sequence());
         } catch (RefusedException e) {
-            throw explained(e, first.writes());
+            throw Refusals.explained(e, first.writes());
         }
     }
 
@@ -557,31 +590,5 @@ public final class LedgerWriter implements RowStore {
                     .size());
         }
         progress.wrote(rows);
-    }
-
-    /** The log keeps a refused row, so correcting it in PostgreSQL does not help. */
-    private static RuntimeException explained(RefusedException refusal, List<Write> writes) {
-        boolean rule = refusal.reason() == RefusedException.Reason.RULE_VIOLATED;
-        if (!rule && refusal.reason() != RefusedException.Reason.DUPLICATE_VALUE) {
-            return refusal;
-        }
-        String row = refusal.operations().stream()
-                .findFirst()
-                .map(writes::get)
-                .map(LedgerWriter::describe)
-                .orElse("a row");
-        return FollowException.refusal(
-                "BlockDB refuses " + row + ": " + refusal.getMessage(),
-                "The history needs each committed row, so "
-                        + (rule ? "remove the rule with table alter --require ''" : "delete the unique index")
-                        + ", and start the follower again");
-    }
-
-    /** A placeholder can break a rule that the row itself keeps. */
-    private static String describe(Write write) {
-        byte[] value = write.value();
-        boolean placeholder = value != null && (StoredRow.of(0, value).erased() || RowFormat.isIncomplete(value));
-        return new RowKey(write.table(), write.key())
-                + (placeholder ? ", which has a placeholder for an erased or unknown value" : "");
     }
 }

@@ -1,10 +1,14 @@
 package io.blockdb.postgres.ledger;
 
+import java.time.temporal.ChronoUnit;
+import java.time.Instant;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.base.TableName;
+import io.blockdb.client.wire.ResponseFields;
 import io.blockdb.client.wire.Write;
 import io.blockdb.db.KeyRange;
+import io.blockdb.postgres.LedgerServer;
 import io.blockdb.postgres.records.Notes;
 import io.blockdb.postgres.records.Part;
 import io.blockdb.postgres.records.Position;
@@ -14,6 +18,7 @@ import io.blockdb.postgres.records.TableState;
 import io.blockdb.postgres.source.FollowerName;
 import io.blockdb.service.Bookkeeping;
 import io.blockdb.service.Moment;
+import io.blockdb.service.SourceRecords;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -21,6 +26,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,12 +44,47 @@ final class OwnRecords {
     /** The values of the request that is being built. */
     private final Map<String, byte @Nullable []> pending = new HashMap<>();
 
+    /** The ledger has every change of the source up to this time; 0 if the position does not say. */
+    private long reached;
+
+    /** Whether the stored states may be of an older release, which keeps no breaks. */
+    private boolean lacksBreaks;
+
     OwnRecords(FollowerName name, Moment moment) throws IOException {
         this.name = name;
         RowStore.Cursor cursor = RowStore.Cursor.of(moment, name.position(), KeyRange.all());
         for (RowStore.Row row = cursor.next(); row != null; row = cursor.next()) {
             stored.put(row.key().text(), row.stored().value());
         }
+        byte[] position = stored.get(Position.KEY);
+        reached = position == null ? 0 : ResponseFields.parse(position).number("reached", 0);
+        lacksBreaks = position != null && reached == 0;
+    }
+
+    /** Lets the following positions carry a time of the source. The ledger must have all changes up to it. */
+    void reach(long micros) {
+        reached = micros;
+    }
+
+    /** The breaks that an older release has left unrecorded. They must be written before any state changes. */
+    List<Write> earlierBreaks(LedgerServer server, @Nullable Position at) throws IOException {
+        List<Write> writes = new ArrayList<>();
+        if (lacksBreaks && at != null && !at.state().legacy()) {
+            for (TableName table : at.state().tables().keySet()) {
+                TableBreaks derived = TableBreaks.derive(server, name.position(), table);
+                writes.addAll(changedBreaks(table.toString(), known -> derived));
+            }
+        }
+        lacksBreaks = false;
+        return writes;
+    }
+
+    /** The record of a table's breaks, if a function changes it. */
+    List<Write> changedBreaks(String table, UnaryOperator<TableBreaks> change) {
+        String key = SourceRecords.BREAKS_PREFIX + table;
+        TableBreaks known = TableBreaks.parse(pending.getOrDefault(key, stored.get(key)));
+        TableBreaks next = change.apply(known);
+        return next.equals(known) ? List.of() : List.of(tagged(key, next.toJson(), null));
     }
 
     /** Forgets the writes that were built, but not committed. */
@@ -53,18 +94,23 @@ final class OwnRecords {
 
     /** @param expected the sequence that the position must have; null inside a chain */
     Write position(Position position, @Nullable Long expected) {
-        return tagged(Position.KEY, position.toJson(), expected);
+        return tagged(Position.KEY, position.toJson(reached), expected);
     }
 
-    /** The states of the tables that differ between two positions. */
+    /** The states of the tables that differ between two positions. Each follows its breaks, so no state is durable without them. */
     List<Write> changedTables(@Nullable Position before, Position next) {
         Map<TableName, TableState> old = before == null || before.state().legacy()
                 ? Map.of()
                 : before.state().tables();
         List<Write> writes = new ArrayList<>();
         if (!next.state().tables().equals(old)) {
+            long confirmed = reached > 0 ? reached : Position.checkedBefore(next.latest());
+            // A comparison ends with a watermark, whose commit gives the time. A takeover has none.
+            long now = before != null && before.state().legacy() ? ChronoUnit.MICROS.between(Instant.EPOCH, Instant.now()) : next.latest();
             next.state().tables().forEach((table, state) -> {
                 if (!state.equals(old.get(table))) {
+                    writes.addAll(changedBreaks(
+                            table.toString(), breaks -> breaks.after(old.get(table), state, confirmed, now)));
                     writes.add(tagged(Position.TABLE_PREFIX + table, state.toJson(), null));
                 }
             });

@@ -10,12 +10,15 @@ import io.blockdb.postgres.rows.LogMessage;
 import io.blockdb.postgres.source.FollowException;
 import io.blockdb.postgres.source.Source;
 import io.blockdb.service.Moment;
+import io.blockdb.service.SourceRecords;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,7 +40,10 @@ public record Position(
     public static final String STATE_KEY = "source";
 
     /** Followed by a table's name in the ledger, it is the key of that table's state. */
-    public static final String TABLE_PREFIX = "table/";
+    public static final String TABLE_PREFIX = SourceRecords.TABLE_PREFIX;
+
+    /** How often all stamps are read, so that a migration without any later change is noticed too. */
+    public static final Duration STAMP_PERIOD = Duration.ofSeconds(10);
 
     public static final LogMessage.Begin NO_TRANSACTION = new LogMessage.Begin(0, 0, 0);
 
@@ -71,7 +77,13 @@ public record Position(
         return (latest + 999_999) / 1_000_000;
     }
 
-    public byte[] toJson() {
+    /** A follower that had recorded a commit of some time had read all stamps after the returned time. */
+    public static long checkedBefore(long latest) {
+        return Math.max(0, latest - 2 * TimeUnit.SECONDS.toMicros(STAMP_PERIOD.toSeconds()));
+    }
+
+    /** @param reached the ledger has every change up to this time of the source; 0 if that is not known */
+    public byte[] toJson(long reached) {
         int doubts = state.doubted().size();
         return JsonTree.write(json -> {
             json.writeStringField("lsn", Source.lsnText(lsn));
@@ -79,6 +91,9 @@ public record Position(
             json.writeNumberField("micros", last.micros());
             json.writeNumberField("xid", last.xid());
             json.writeNumberField("latest", latest);
+            if (reached > 0) {
+                json.writeNumberField("reached", reached);
+            }
             if (doubts > 0) {
                 json.writeNumberField("doubts", doubts);
             }

@@ -317,7 +317,7 @@ public record TableState(
         });
     }
 
-    static TableState parse(ResponseFields json) throws IOException {
+    public static TableState parse(ResponseFields json) throws IOException {
         return new TableState(
                 json.isTrue("events"),
                 json.items("oids", Long.class),

@@ -362,7 +362,11 @@ public final class TableAdmission {
         for (SourceTable table : oids.isEmpty()
                 ? List.<SourceTable>of()
                 : catalog.read(oids).tables().values()) {
-            admitted += attempt(table, successors.contains(table.oid())) ? 1 : 0;
+            if (attempt(table, successors.contains(table.oid()))) {
+                admitted++;
+            } else {
+                writer.storeWaiting(table.name());
+            }
         }
         progress.waitingTables(waiting - admitted);
         return admitted > 0;

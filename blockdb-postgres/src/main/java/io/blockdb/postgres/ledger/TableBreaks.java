@@ -1,0 +1,133 @@
+package io.blockdb.postgres.ledger;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.blockdb.postgres.records.Position;
+import io.blockdb.base.TableName;
+import io.blockdb.client.wire.ResponseFields;
+import io.blockdb.postgres.LedgerServer;
+import io.blockdb.postgres.records.Doubt;
+import io.blockdb.postgres.records.Part;
+import io.blockdb.postgres.records.RowKey;
+import io.blockdb.postgres.records.StoredRow;
+import io.blockdb.postgres.records.TableState;
+import io.blockdb.service.Entry;
+import io.blockdb.service.EntryDetail;
+import io.blockdb.service.Moment;
+import io.blockdb.service.ReadPoint;
+import io.blockdb.service.Recording.Kind;
+import io.blockdb.service.Recording.Span;
+import io.blockdb.service.SourceRecords;
+import io.blockdb.service.Task;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The times in which a table's changes may be missing, oldest first. Only the last break can lack its end. They follow from the
+ * table's states alone, so the states that release 0.4.0 has stored give the earlier ones.
+ */
+record TableBreaks(List<Span> all) {
+
+    /** Further ones join the oldest breaks, so that the record stays small. */
+    private static final int COUNT_MAX = 100;
+
+    static TableBreaks parse(byte @Nullable [] json) {
+        return new TableBreaks(SourceRecords.decodeBreaks(json, 0));
+    }
+
+    byte[] toJson() {
+        return SourceRecords.encodeBreaks(all);
+    }
+
+    /** Null if the ledger gets each change of a table in this state. */
+    private static @Nullable Kind kindOf(TableState state) {
+        Doubt doubt = state.doubt();
+        if (state.status() != TableState.Status.FOLLOWED) {
+            return Kind.WAITING;
+        } else if (doubt == null) {
+            return null;
+        }
+        return switch (doubt.cause()) {
+            case COPY -> Kind.LOAD;
+            case GAP -> Kind.GAP;
+            case UNCERTAIN, MIGRATION, COLUMNS, REPAIR -> doubt.halt().isEmpty() ? null : Kind.WAITING;
+        };
+    }
+
+    /** The breaks of a table that should be followed, but is not yet. */
+    TableBreaks beforeLoad() {
+        return all.isEmpty() ? new TableBreaks(List.of(new Span(Kind.LOAD, 0, 0, 0))) : this;
+    }
+
+    /**
+     * The breaks after a change of the state. A break begins at the last confirmed time, and not at its discovery. It ends when a
+     * comparison has made the records whole again.
+     *
+     * @param confirmed the ledger has all changes of the source up to this time, except in tables that are in doubt
+     */
+    TableBreaks after(@Nullable TableState before, TableState next, long confirmed, long now) {
+        List<Span> spans = new ArrayList<>(all);
+        Kind kind = kindOf(next);
+        if (spans.isEmpty()) {
+            // Otherwise release 0.3.0 or another database has the earlier states.
+            spans.add(new Span(kind == Kind.LOAD || !next.wasPublished() ? Kind.LOAD : Kind.UNCONFIRMED, 0, 0, 0));
+        }
+        Span last = spans.get(spans.size() - 1);
+        if (last.lasts() && kind == null && next.doubt() == null) {
+            spans.set(spans.size() - 1, last.endedAt(now));
+        } else if (!last.lasts() && kind != null) {
+            Doubt earlier = before == null ? null : before.doubt();
+            long from = earlier == null ? confirmed : Math.min(confirmed, earlier.since());
+            spans.add(new Span(kind, Math.max(from, last.until()), 0, 0));
+        }
+        if (spans.size() > COUNT_MAX) {
+            long until = spans.remove(2).until();
+            spans.set(1, spans.get(1).endedAt(until));
+        }
+        return new TableBreaks(spans);
+    }
+
+    /** The stored breaks of a table, and those of the states that an older release has written since. */
+    static TableBreaks derive(LedgerServer server, TableName positions, TableName table) throws IOException {
+        Entry stored =
+                server.now().get(positions, (SourceRecords.BREAKS_PREFIX + table).getBytes(UTF_8), EntryDetail.PLACE);
+        TableBreaks breaks = parse(stored == null ? null : stored.revision().value());
+        long known = stored == null ? 0 : stored.requirePlace().timestamp();
+        byte[] key = (Position.TABLE_PREFIX + table).getBytes(UTF_8);
+        TableState before = null;
+        for (long next = 0; next >= 0; ) {
+            Moment.History page = server.now().history(positions, key, next, Integer.MAX_VALUE, Part.WEIGHT_MAX);
+            for (Entry entry : page.revisions()) {
+                TableState state = stateIn(entry);
+                long time = entry.requirePlace().timestamp();
+                if (state != null && time > known) {
+                    boolean begins = before != null && kindOf(before) == null && kindOf(state) != null;
+                    breaks = breaks.after(before, state, begins ? confirmedAt(server, positions, time) : 0, time);
+                }
+                before = state;
+            }
+            next = page.next();
+        }
+        return breaks;
+    }
+
+    /** Null for the write of somebody else, which has stopped the follower until it was undone. */
+    private static @Nullable TableState stateIn(Entry entry) {
+        byte[] json = entry.revision().value();
+        try {
+            return json == null ? null : TableState.parse(ResponseFields.parse(json));
+        } catch (IOException | IllegalArgumentException foreign) {
+            return null;
+        }
+    }
+
+    private static long confirmedAt(LedgerServer server, TableName positions, long time) throws IOException {
+        Moment then = Task.await(server.store().read(ReadPoint.NOW.time(time)));
+        byte[] position =
+                StoredRow.read(then, new RowKey(positions, Position.KEY)).value();
+        return Position.checkedBefore(
+                position == null ? 0 : ResponseFields.parse(position).number("latest", 0));
+    }
+}

@@ -45,7 +45,8 @@ final class ExpiredSinceTest {
         assertFalse(hasNote(cli, "scan --prefix k -t t" + at));
         assertEquals("1\n", cli.run(("scan --count -t t" + at).split(" ")).out());
         assertEquals(
-                "2\n", cli.run(("scan --count --since-expired -t t" + at).split(" ")).done());
+                "2\n",
+                cli.run(("scan --count --since-expired -t t" + at).split(" ")).done());
     }
 
     private static boolean hasNote(CliHarness cli, String command) {

@@ -1,13 +1,13 @@
 package io.blockdb.cli;
 
-import io.blockdb.db.BlockDb;
-import io.blockdb.access.Grant;
-import io.blockdb.db.Options;
-import io.blockdb.access.Role;
-import io.blockdb.base.TableName;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.blockdb.access.Grant;
+import io.blockdb.access.Role;
+import io.blockdb.base.TableName;
 import io.blockdb.client.Key;
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.Options;
 import io.blockdb.testing.Ports;
 import java.sql.SQLException;
 import java.time.Instant;
@@ -133,7 +133,9 @@ final class FollowBreaksTest extends FollowFixture {
         List<String> tokens = new ArrayList<>();
         try (BlockDb db = BlockDb.open(temp.resolve("db"), Options.defaults())) {
             for (String table : List.of("public.t", "default")) {
-                String id = db.principals().add("p" + tokens.size(), List.of(new Grant(Role.READER, TableName.of(table))), "").id();
+                String id = db.principals()
+                        .add("p" + tokens.size(), List.of(new Grant(Role.READER, TableName.of(table))), "")
+                        .id();
                 tokens.add(db.principals().createToken(id, "", 0, "").text().reveal());
             }
         }

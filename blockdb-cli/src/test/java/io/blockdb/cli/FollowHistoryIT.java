@@ -1,7 +1,5 @@
 package io.blockdb.cli;
 
-import java.time.temporal.ChronoUnit;
-import java.time.Instant;
 import static io.blockdb.testing.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -14,6 +12,8 @@ import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
@@ -158,7 +158,9 @@ class FollowHistoryIT extends FollowFixture {
         says(0, "nothing records how far", cli.run("diff", "-t", "public.t"));
         sync("t");
         says(0, PreviousRelease.IS_0_3 ? "nothing records how far" : "has a gap", cli.run("diff", "-t", "public.t"));
-        assertFalse(cli.run("diff", "-t", "public.t", "--from", Instant.now().toString()).err().contains("may be missing"));
+        assertFalse(cli.run("diff", "-t", "public.t", "--from", Instant.now().toString())
+                .err()
+                .contains("may be missing"));
     }
 
     /** A rule stops the previous release between two parts. With a short-lived row, that is between its trace and its part. */

@@ -1,9 +1,5 @@
 package io.blockdb.records;
 
-import io.blockdb.service.BreakReader;
-import java.time.temporal.ChronoUnit;
-import io.blockdb.service.ReadPoint;
-import io.blockdb.service.Recording;
 import static io.blockdb.records.RecordsContract.fails;
 import static io.blockdb.records.TestDatabase.texts;
 import static io.blockdb.testing.Await.await;
@@ -23,6 +19,9 @@ import io.blockdb.db.JsonObjects;
 import io.blockdb.db.Options;
 import io.blockdb.proof.ShardLayout;
 import io.blockdb.records.LedgerException.Reason;
+import io.blockdb.service.BreakReader;
+import io.blockdb.service.ReadPoint;
+import io.blockdb.service.Recording;
 import io.blockdb.testing.Directories;
 import io.blockdb.testing.Ports;
 import java.io.IOException;
@@ -36,6 +35,7 @@ import java.sql.Savepoint;
 import java.sql.Statement;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -277,7 +277,8 @@ class OutboxTest {
         long committed = ChronoUnit.MICROS.between(Instant.EPOCH, Instant.now());
         move();
         try (BlockDb db = BlockDb.open(temp.resolve("data"), Options.defaults().withReadOnly(true))) {
-            Recording recording = BreakReader.of(List.of(db), null, ReadPoint.NOW).recording(TableName.of("notes"));
+            Recording recording =
+                    BreakReader.of(List.of(db), null, ReadPoint.NOW).recording(TableName.of("notes"));
             assertEquals(Recording.Source.OUTBOX, recording.source());
             assertTrue(recording.loaded() <= committed && committed <= recording.reached(), recording::toString);
             assertEquals(List.of(), recording.breaks());

@@ -1,9 +1,9 @@
 package io.blockdb.postgres.follow;
 
-import io.blockdb.postgres.records.Position;
 import io.blockdb.postgres.changes.StampWatcher;
 import io.blockdb.postgres.compare.Comparisons;
 import io.blockdb.postgres.ledger.LedgerWriter;
+import io.blockdb.postgres.records.Position;
 import io.blockdb.postgres.source.Interval;
 import io.blockdb.postgres.source.Source;
 import java.io.IOException;

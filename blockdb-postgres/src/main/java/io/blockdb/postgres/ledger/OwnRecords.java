@@ -1,7 +1,5 @@
 package io.blockdb.postgres.ledger;
 
-import java.time.temporal.ChronoUnit;
-import java.time.Instant;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.base.TableName;
@@ -20,6 +18,8 @@ import io.blockdb.service.Bookkeeping;
 import io.blockdb.service.Moment;
 import io.blockdb.service.SourceRecords;
 import java.io.IOException;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -106,7 +106,9 @@ final class OwnRecords {
         if (!next.state().tables().equals(old)) {
             long confirmed = reached > 0 ? reached : Position.checkedBefore(next.latest());
             // A comparison ends with a watermark, whose commit gives the time. A takeover has none.
-            long now = before != null && before.state().legacy() ? ChronoUnit.MICROS.between(Instant.EPOCH, Instant.now()) : next.latest();
+            long now = before != null && before.state().legacy()
+                    ? ChronoUnit.MICROS.between(Instant.EPOCH, Instant.now())
+                    : next.latest();
             next.state().tables().forEach((table, state) -> {
                 if (!state.equals(old.get(table))) {
                     writes.addAll(changedBreaks(

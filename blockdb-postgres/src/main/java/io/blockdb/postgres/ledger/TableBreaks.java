@@ -2,12 +2,12 @@ package io.blockdb.postgres.ledger;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.blockdb.postgres.records.Position;
 import io.blockdb.base.TableName;
 import io.blockdb.client.wire.ResponseFields;
 import io.blockdb.postgres.LedgerServer;
 import io.blockdb.postgres.records.Doubt;
 import io.blockdb.postgres.records.Part;
+import io.blockdb.postgres.records.Position;
 import io.blockdb.postgres.records.RowKey;
 import io.blockdb.postgres.records.StoredRow;
 import io.blockdb.postgres.records.TableState;

@@ -140,7 +140,7 @@ final class ResumeErasureTest {
             assertEquals(2L * shards, warned(site.run("--url", url, "log", "--scope", "admin")));
             site.run("--url", url, "table", "create", "later");
             assertEquals(2L * shards, warned(site.run("--url", url, "log")));
-            assertEquals(0, warned(site.run("--url", url, "log", "--scope", "admin")), "they are entries now");
+            assertTrue(warned(site.run("--url", url, "diff", "--table", "later")) > 0);
             assertEquals(
                     0,
                     warned(site.run("--url", url, "log", "--from", Instant.now().toString())));
@@ -150,7 +150,7 @@ final class ResumeErasureTest {
     private static long warned(CliHarness.Result log) {
         return log.err()
                 .lines()
-                .filter(line -> line.contains("has a break: " + RESTORED))
+                .filter(line -> line.contains(": the ledger was restored from a backup"))
                 .count();
     }
 

@@ -371,8 +371,8 @@ public final class CrossShardReads {
     }
 
     /** The breaks of each shard. */
-    List<List<Break>> breaksOfAll() throws IOException {
-        return router.each(router.all(), this::breaksOf);
+    public BreakList breaks() throws IOException {
+        return new BreakList(router.each(router.all(), this::breaksOf));
     }
 
     /** A member of 0.4.0 knows none. */
@@ -444,23 +444,5 @@ public final class CrossShardReads {
         return new DueCount(
                 counts.stream().mapToLong(DueCount::values).sum(),
                 counts.stream().allMatch(DueCount::complete));
-    }
-
-    /** The breaks of all shards. A member of 0.4.0 knows none. */
-    public BreakList breaks() throws IOException {
-        return new BreakList(router.each(
-                router.all(),
-                shard -> router.read(shard, source -> {
-                    try {
-                        return BreaksFile.decode(source.breaks());
-                    } catch (NotServedException e) {
-                        // An older member names the call that it does not know. After any other refusal, the next
-                        // replica is asked.
-                        if (!String.valueOf(e.getMessage()).contains("Source.breaks")) {
-                            throw e;
-                        }
-                        return List.<Break>of();
-                    }
-                })));
     }
 }

@@ -9,7 +9,6 @@ import io.blockdb.db.Query;
 import io.blockdb.db.Revision;
 import io.blockdb.db.Snapshot;
 import io.blockdb.db.TableRules;
-import io.blockdb.db.copies.BreakList;
 import io.blockdb.db.diff.LargeValues;
 import io.blockdb.service.ActivityReader;
 import io.blockdb.service.ActivityRequest;
@@ -236,11 +235,6 @@ record CutMoment(CrossShardReads reads, Replica first, Cut cut, ReadPoint at, lo
     @Override
     public Cut cutOf(ReadPoint past) throws IOException {
         return of(reads, first, past).cut;
-    }
-
-    @Override
-    public BreakList breaks() throws IOException {
-        return reads.breaks();
     }
 
     @Override

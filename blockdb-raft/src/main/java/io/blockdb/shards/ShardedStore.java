@@ -256,7 +256,7 @@ public final class ShardedStore implements HostedStore {
             @Override
             public List<List<Break>> breaks() throws IOException {
                 if (ofKey == null) {
-                    return reads.breaksOfAll();
+                    return reads.breaks().shards();
                 }
                 // The history of a key needs no majority of other shards. Shard 0 records a choice between histories
                 // for all.

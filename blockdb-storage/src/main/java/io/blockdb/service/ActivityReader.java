@@ -3,11 +3,9 @@ package io.blockdb.service;
 import io.blockdb.db.ActivityPage;
 import io.blockdb.db.ActivityQuery;
 import io.blockdb.db.DiffTotals;
-import io.blockdb.db.copies.BreakList;
 import io.blockdb.db.diff.AuthorSearch;
 import io.blockdb.db.diff.SearchSummary;
 import io.blockdb.db.find.ChangedField;
-import io.blockdb.db.format.Break;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -42,9 +40,6 @@ public record ActivityReader(Replica first, DatedCut present, Ledgers ledgers) {
     public interface Ledgers extends Moment {
         /** The cut of a past moment. A time before the first block gives that block, which has no entry of a client. */
         Cut cutOf(ReadPoint at) throws IOException;
-
-        /** All breaks that are known now. */
-        BreakList breaks() throws IOException;
 
         /**
          * Reads a page of each ledger.
@@ -101,27 +96,7 @@ public record ActivityReader(Replica first, DatedCut present, Ledgers ledgers) {
                         .with(List.copyOf(leftOut))
                         .with(unknownField(query, at.to))
                         .with(futureStart(request.from())),
-                hidden.found(),
-                request.cursor() == null ? breaks(at, request.from()) : List.of());
-    }
-
-    /** A break lasts from the end of its blocks to its time, wherever its entry is. */
-    private List<String> breaks(Position period, @Nullable ReadPoint from) throws IOException {
-        BreakList all = ledgers.breaks();
-        Long start = from == null ? null : from.micros();
-        int shards = period.remaining.size();
-        List<String> sentences = new ArrayList<>();
-        for (int shard = 0; shard < shards; shard++) {
-            for (Break each : all.of(shard)) {
-                // After a restore, a stolen key may end beyond the newest block.
-                long last = Math.min(each.blocks() - 1, present.cut().height(shard));
-                boolean reachesStart = last >= period.from.height(shard) || (start != null && each.at() >= start);
-                if (each.kind() != Break.Kind.RESUMED && reachesStart && last <= period.to.height(shard)) {
-                    sentences.add(each.sentence(shard, shards));
-                }
-            }
-        }
-        return sentences;
+                hidden.found());
     }
 
     /** The end of today is a usual start. A later one is rather a mistyped year. */

@@ -2,7 +2,6 @@ package io.blockdb.service;
 
 import io.blockdb.db.Activity;
 import io.blockdb.db.ActivityPage;
-import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -14,15 +13,13 @@ import org.jspecify.annotations.Nullable;
  * @param cursor where the next page begins; null if this is the last one
  * @param notes what was searched, and what could not be
  * @param hidden how many entries of {@link Bookkeeping} the page has left out
- * @param breaks on the first page, a sentence for each break of the period, whatever the filters are. Some may be no entries yet
  */
 public record ActivityResult(
         ActivityPage page,
         Map<String, String> names,
         @Nullable String cursor,
         SearchNotes notes,
-        long hidden,
-        List<String> breaks) {
+        long hidden) {
     /** The page as programs get it. */
     public Activity toActivity() {
         return new Activity(

@@ -182,11 +182,25 @@ public final class BreakReader {
                                 .put(name, span));
             }
         }
-        return Stream.concat(
-                        ofLedgers().map(Span::sentence),
-                        events.values().stream().map(BreakReader::sentence))
-                .distinct()
-                .toList();
+        List<String> sentences = sentencesOfLedgers();
+        events.values().forEach(tables -> sentences.add(sentence(tables)));
+        return sentences;
+    }
+
+    /** A stolen key hides no change of a table. But its report may be no entry yet, so a list of everything names it. */
+    private List<String> sentencesOfLedgers() throws IOException {
+        List<String> sentences = new ArrayList<>();
+        List<List<Break>> shards = ledgers.breaks();
+        for (int shard = 0; shard < shards.size(); shard++) {
+            String place = shards.size() > 1 ? " in shard " + shard : "";
+            spans(shards.get(shard)).stream().filter(this::isInPeriod).forEach(span -> sentences.add(span.sentence(place)));
+            for (Break event : shards.get(shard)) {
+                if (event.kind() == Break.Kind.STOLEN_KEY && event.at() > start && event.at() <= end) {
+                    sentences.add(event.sentence(shard, shards.size()));
+                }
+            }
+        }
+        return sentences;
     }
 
     private static String sentence(Map<TableName, Span> tables) {

@@ -15,7 +15,6 @@ import io.blockdb.db.Snapshot;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.TableRules;
 import io.blockdb.db.TableSize;
-import io.blockdb.db.copies.BreakList;
 import io.blockdb.db.diff.ActivityScan;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -188,11 +187,6 @@ record LocalMoment(Replica replica, BlockDb db, Snapshot snapshot, boolean isPre
     public Cut cutOf(ReadPoint at) throws IOException {
         Snapshot past = start(at);
         return new Cut(List.of(past == null ? Math.min(0, snapshot.height()) : past.height()));
-    }
-
-    @Override
-    public BreakList breaks() throws IOException {
-        return db.shard().breakList();
     }
 
     @Override

@@ -22,7 +22,6 @@ import io.blockdb.text.CountFormat;
 import io.blockdb.text.TableNames;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -144,7 +143,6 @@ public final class LogCommand extends BaseCommand {
         long found = 0;
         long examined = 0;
         long hidden = 0;
-        List<String> breaks = new ArrayList<>();
         DiffTotals gaps = DiffTotals.NONE;
         String next = cursor;
         SearchNotes notes = new SearchNotes(List.of(), "", List.of());
@@ -160,13 +158,9 @@ public final class LogCommand extends BaseCommand {
                                 format() == OutputFormat.TABLE && only == null && !bookkeeping),
                         id -> true);
                 ActivityPage page = result.page();
-                breaks.addAll(result.breaks());
                 for (ActivityPage.Row row : page.rows()) {
                     progress.clear();
                     printer.add(row, result.names());
-                    if (row.table().isSystem()) {
-                        breaks.remove(row.toEntry(result.names()).description());
-                    }
                 }
                 next = result.cursor();
                 notes = result.notes().with(notes.warnings());
@@ -185,7 +179,6 @@ public final class LogCommand extends BaseCommand {
         }
         printer.end();
         resume = next;
-        breaks.forEach(sentence -> messages().warning("this period has a break: " + sentence));
         if (hidden > 0) {
             messages()
                     .note("left out " + CountFormat.format(hidden, "entry")

@@ -133,8 +133,7 @@ public final class DiffCalls {
                 names,
                 next,
                 notes(answer),
-                answer.number("hidden", 0),
-                answer.has("breaks") ? answer.items("breaks", String.class) : List.of());
+                answer.number("hidden", 0));
     }
 
     private static SearchNotes notes(ResponseFields answer) throws IOException {

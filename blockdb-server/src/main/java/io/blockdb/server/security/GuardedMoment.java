@@ -235,7 +235,7 @@ record GuardedMoment(Moment moment, Caller caller, AccessGuard guard) implements
                 named.and(id -> mayName(caller, id)));
         ActivityPage page = caller.mayRead(ReceiptRights.ERASURES) ? result.page() : withoutReasons(result.page());
         return new ActivityResult(
-                page, result.names(), result.cursor(), result.notes().with(warnings), result.hidden(), result.breaks());
+                page, result.names(), result.cursor(), result.notes().with(warnings), result.hidden());
     }
 
     /** @param warnings takes a sentence if the scope is narrowed */

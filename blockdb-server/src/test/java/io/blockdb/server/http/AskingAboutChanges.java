@@ -31,6 +31,7 @@ record AskingAboutChanges(Asking asking) {
         asking.request("put").body(put.replace("books", "shop.bills")).expect(201);
         asking.request("history").with("key", "k").with("table", "shop.bills").expect(200);
         asking.request("diff").with("table", "shop.bills").expect(200);
+        asking.request("activity").with("table", "shop.bills").expect(200);
         asking.request("breaks").with("table", "shop.bills").with("key", "k").expect(200);
         byte[] tagged = Bookkeeping.tag(Bookkeeping.SOURCE_KEY.getBytes(UTF_8), null, "{\"n\":1}".getBytes(UTF_8));
         asking.request("put")

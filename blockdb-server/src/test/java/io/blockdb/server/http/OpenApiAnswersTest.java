@@ -280,7 +280,6 @@ class OpenApiAnswersTest {
         ask("keys").expect(200);
         String retired = ask("rotateKey").expect(200).body().replaceFirst("(?s).*\"retired\":[^+]*\\+(\\w+).*", "$1");
         ask("reportStolenKey").body("{\"key_id\":\"" + retired + "\"}").expect(200);
-        ask("activity").expect(200);
         ask("keys").header("Accept: application/json").expect(200);
         ask("moment").with("at", 1_000_000).expect(404);
         ask("moment").with("at", Instant.now()).expect(200);

@@ -105,13 +105,6 @@ public record DiffJson(JsonGenerator json, Map<String, String> names, JsonByteEn
         if (result.hidden() > 0) {
             json.writeNumberField("hidden", result.hidden());
         }
-        if (!result.breaks().isEmpty()) {
-            json.writeArrayFieldStart("breaks");
-            for (String sentence : result.breaks()) {
-                json.writeString(sentence);
-            }
-            json.writeEndArray();
-        }
         json.writeObjectField("reached", result.cursor() == null ? null : page.reached());
         if (!query.where().isBlank()) {
             json.writeNumberField("compared", page.gaps().compared());

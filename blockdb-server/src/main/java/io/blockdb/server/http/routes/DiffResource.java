@@ -78,16 +78,14 @@ record DiffResource(LedgerResolver targets, SnapshotRead reading) {
             List<String> warnings =
                     tables != null && found.page().rows().isEmpty() ? unknownTable(now, tables.get(0)) : List.of();
             ActivityResult result = new ActivityResult(
-                    found.page(),
-                    found.names(),
-                    found.cursor(),
-                    found.notes().with(warnings),
-                    found.hidden(),
-                    found.breaks());
-            HttpReplies.large(
-                    ctx,
-                    json -> new DiffJson(json, result.names(), HttpArguments.encoding(ctx))
-                            .activity(request.query(), result));
+                    found.page(), found.names(), found.cursor(), found.notes().with(warnings), found.hidden());
+            List<String> breaks = request.cursor() == null
+                    ? target.store().breakWarningsOrFailure(tables == null ? null : tables.get(0), request.from(), request.to())
+                    : List.of();
+            HttpReplies.large(ctx, json -> {
+                new DiffJson(json, result.names(), HttpArguments.encoding(ctx)).activity(request.query(), result);
+                writeBreaks(json, breaks);
+            });
         });
     }
 

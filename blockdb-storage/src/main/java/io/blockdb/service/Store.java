@@ -83,7 +83,7 @@ public interface Store {
     default List<String> breakWarningsOrFailure(@Nullable TableName table, @Nullable ReadPoint from, ReadPoint to) {
         try {
             return breakWarnings(table, from, to);
-        } catch (IOException | StoreException e) {
+        } catch (IOException | StoreException | IllegalArgumentException e) {
             return List.of("Changes may be missing: the breaks of this period cannot be read (" + ErrorCode.of(e)
                     + "). Ask again later.");
         }

@@ -1,5 +1,7 @@
 package io.blockdb.cli.options;
 
+import io.blockdb.db.TablePolicy;
+import io.blockdb.service.Task;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.backend.Database;
 import io.blockdb.client.AsOf;
@@ -21,6 +23,7 @@ public final class SinceExpiredOption {
     private static final int KEYS_COMPARED_MAX = 1_000;
 
     private static final String ADVICE = ": --since-expired includes ";
+    private static final String UNSURE = "if records have expired since then, they are left out" + ADVICE + "them";
 
     @Option(names = "--since-expired", description = "With --at: also the entries that have expired since.")
     private boolean given;
@@ -39,20 +42,32 @@ public final class SinceExpiredOption {
     }
 
     /** The note for a key that was not found, if it has expired since. */
-    public Optional<String> noteForKey(Database db, @Nullable AtOption at, TableName table, byte[] key)
-            throws IOException {
-        return at != null && hides(at) && asItWas(db, at).get(table, key, EntryDetail.VALUE) != null
-                ? Optional.of("the record existed then, but has expired since" + ADVICE + "it")
-                : Optional.empty();
+    public Optional<String> noteForKey(Database db, @Nullable AtOption at, TableName table, byte[] key) {
+        return at == null || !hides(at)
+                ? Optional.empty()
+                : orUnsure(() -> Optional.ofNullable(asItWas(db, at).get(table, key, EntryDetail.VALUE))
+                        .map(found -> "the record existed then, but has expired since" + ADVICE + "it"));
     }
 
     /** The note for a list or a count, unless no record of the range has expired since. */
-    public Optional<String> noteForRange(Database db, @Nullable AtOption at, TableName table, KeyRange range)
-            throws IOException {
-        if (at == null || !hides(at)) {
+    public Optional<String> noteForRange(Database db, @Nullable AtOption at, TableName table, KeyRange range) {
+        return at == null || !hides(at) ? Optional.empty() : orUnsure(() -> compare(db, at, StoreScan.of(table, range, EntryDetail.KEY)));
+    }
+
+    /** A note must not make its read fail. */
+    private static Optional<String> orUnsure(Task<Optional<String>> search) {
+        try {
+            return search.run();
+        } catch (IOException | IllegalArgumentException | UsageException e) {
+            return Optional.of(UNSURE);
+        }
+    }
+
+    private static Optional<String> compare(Database db, AtOption at, StoreScan keys) throws IOException {
+        boolean canExpire = AtOption.of(db, at).tables(false).stream().map(Moment.Table::info).anyMatch(table -> table.name().equals(keys.table()) && table.policy() == TablePolicy.VERSIONED);
+        if (!canExpire) {
             return Optional.empty();
         }
-        StoreScan keys = StoreScan.of(table, range, EntryDetail.KEY);
         try (ScanCursor all = asItWas(db, at).scan(keys);
                 ScanCursor shown = AtOption.of(db, at).scan(keys)) {
             for (int compared = 0; compared < KEYS_COMPARED_MAX; compared++) {
@@ -64,7 +79,7 @@ public final class SinceExpiredOption {
                 }
             }
         }
-        return Optional.of("if records have expired since then, they are left out" + ADVICE + "them");
+        return Optional.of(UNSURE);
     }
 
     private static Moment asItWas(Database db, AtOption at) throws IOException {

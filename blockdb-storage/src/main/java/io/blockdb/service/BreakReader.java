@@ -193,7 +193,9 @@ public final class BreakReader {
         List<List<Break>> shards = ledgers.breaks();
         for (int shard = 0; shard < shards.size(); shard++) {
             String place = shards.size() > 1 ? " in shard " + shard : "";
-            spans(shards.get(shard)).stream().filter(this::isInPeriod).forEach(span -> sentences.add(span.sentence(place)));
+            spans(shards.get(shard)).stream()
+                    .filter(this::isInPeriod)
+                    .forEach(span -> sentences.add(span.sentence(place)));
             for (Break event : shards.get(shard)) {
                 if (event.kind() == Break.Kind.STOLEN_KEY && event.at() > start && event.at() <= end) {
                     sentences.add(event.sentence(shard, shards.size()));

@@ -1,15 +1,15 @@
 package io.blockdb.cli.options;
 
-import io.blockdb.db.TablePolicy;
-import io.blockdb.service.Task;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.backend.Database;
 import io.blockdb.client.AsOf;
 import io.blockdb.db.KeyRange;
+import io.blockdb.db.TablePolicy;
 import io.blockdb.service.EntryDetail;
 import io.blockdb.service.Moment;
 import io.blockdb.service.ScanCursor;
 import io.blockdb.service.StoreScan;
+import io.blockdb.service.Task;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.util.Arrays;
@@ -51,7 +51,9 @@ public final class SinceExpiredOption {
 
     /** The note for a list or a count, unless no record of the range has expired since. */
     public Optional<String> noteForRange(Database db, @Nullable AtOption at, TableName table, KeyRange range) {
-        return at == null || !hides(at) ? Optional.empty() : orUnsure(() -> compare(db, at, StoreScan.of(table, range, EntryDetail.KEY)));
+        return at == null || !hides(at)
+                ? Optional.empty()
+                : orUnsure(() -> compare(db, at, StoreScan.of(table, range, EntryDetail.KEY)));
     }
 
     /** A note must not make its read fail. */
@@ -64,7 +66,9 @@ public final class SinceExpiredOption {
     }
 
     private static Optional<String> compare(Database db, AtOption at, StoreScan keys) throws IOException {
-        boolean canExpire = AtOption.of(db, at).tables(false).stream().map(Moment.Table::info).anyMatch(table -> table.name().equals(keys.table()) && table.policy() == TablePolicy.VERSIONED);
+        boolean canExpire = AtOption.of(db, at).tables(false).stream()
+                .map(Moment.Table::info)
+                .anyMatch(table -> table.name().equals(keys.table()) && table.policy() == TablePolicy.VERSIONED);
         if (!canExpire) {
             return Optional.empty();
         }

@@ -80,7 +80,8 @@ record DiffResource(LedgerResolver targets, SnapshotRead reading) {
             ActivityResult result = new ActivityResult(
                     found.page(), found.names(), found.cursor(), found.notes().with(warnings), found.hidden());
             List<String> breaks = request.cursor() == null
-                    ? target.store().breakWarningsOrFailure(tables == null ? null : tables.get(0), request.from(), request.to())
+                    ? target.store()
+                            .breakWarningsOrFailure(tables == null ? null : tables.get(0), request.from(), request.to())
                     : List.of();
             HttpReplies.large(ctx, json -> {
                 new DiffJson(json, result.names(), HttpArguments.encoding(ctx)).activity(request.query(), result);

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
  * How the disk space is used, and how long the rest will last. All sizes are in bytes.
  *
  * @param ledger size of the ledger's files
- * @param values the part of {@code ledger} that stored values take, estimated from a sample; -1 if the ledger is
+ * @param values the part of {@code ledger} that stored values take, estimated from a sample as it was before packing; -1 if the ledger is
  *     damaged. The rest of the ledger is what makes the values provable: keys, digests, headers, checksums
  * @param index size of all files that no other figure has: the indexes of keys and fields, the files of proved tables, and
  *     also keys, anchors and the Raft log

@@ -26,6 +26,9 @@ public final class LedgerFileStats {
     /** Number of bytes that are sampled at the start of each of them. */
     private static final long SAMPLED_BYTES = 1 << 20;
 
+    /** Fewer of a packed one, because they must be unpacked and hashed. */
+    private static final long SAMPLED_PACKED_BYTES = 64 << 10;
+
     private final FileSystem fileSystem;
     private final Path directory;
     private final SegmentPool pool;
@@ -93,9 +96,10 @@ public final class LedgerFileStats {
         for (long number = last; number >= 1; number -= step) {
             try (Segment segment = pool.acquire(number)) {
                 SegmentReader reader = new SegmentReader(segment, SegmentReader.SMALL_WINDOW);
+                long sampled = segment.file().isPacked() ? SAMPLED_PACKED_BYTES : SAMPLED_BYTES;
                 long stop = number == last ? end.place().offset() : Long.MAX_VALUE;
                 long offset = SegmentFormat.HEADER_LENGTH;
-                while (offset < Math.min(stop, SAMPLED_BYTES) && reader.kindAt(offset) == SegmentReader.Kind.BLOCK) {
+                while (offset < Math.min(stop, sampled) && reader.kindAt(offset) == SegmentReader.Kind.BLOCK) {
                     FrameFormat.Head frame = reader.headAt(offset);
                     all += frame.frameLength();
                     values += frame.smallStoredLength() + (long) frame.valueAreaLength();

@@ -107,7 +107,7 @@ class DirectoryTest {
     /** Writes a version into a header and corrects its checksum. */
     private void raise(Path file, int versionAt, int crcAt, int from, int to) throws IOException {
         byte[] bytes = disk.content(file);
-        ByteBuffer.wrap(bytes).putInt(versionAt, ByteBuffer.wrap(bytes).getInt(versionAt) + 1);
+        ByteBuffer.wrap(bytes).putInt(versionAt, ByteBuffer.wrap(bytes).getInt(versionAt) + 100);
         CRC32C crc = new CRC32C();
         crc.update(bytes, from, to - from);
         ByteBuffer.wrap(bytes).putInt(crcAt, (int) crc.getValue());

@@ -30,6 +30,7 @@ final class PackedScene implements Closeable {
     final Set<Integer> erased = new HashSet<>();
     int records;
 
+    @SuppressWarnings("ThreadLocalUsage") // Only the thread that packs takes the steps, and it removes them.
     private final ThreadLocal<Step> beforeEachChange = new ThreadLocal<>();
 
     interface Step {

@@ -5,7 +5,6 @@ import io.blockdb.cli.backend.ShardDirectories;
 import io.blockdb.cli.backend.remote.Health;
 import io.blockdb.cli.backend.remote.RemoteDatabase;
 import io.blockdb.db.Options;
-import io.blockdb.segments.PackingMark;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,8 +18,8 @@ final class PackingFindings {
         ShardDirectories shards = new ShardDirectories(directory, Options.defaults());
         boolean wanted = shards.held().stream()
                 .map(shard -> shards.directory(shard).resolve("ledger"))
-                .anyMatch(ledger -> Files.exists(ledger.resolve("0000000002.seg"))
-                        && !Files.exists(ledger.resolve(PackingMark.PACKING.name())));
+                .anyMatch(ledger ->
+                        Files.exists(ledger.resolve("0000000002.seg")) && !Files.exists(ledger.resolve("PACKING")));
         return wanted ? advise("run 'pack', or give its server database.packing = \"on\"") : List.of();
     }
 

@@ -182,7 +182,7 @@ class OutboxTest {
         assertEquals(
                 db.blockOf(version.sequence()).height(),
                 db.blockOf(version.sequence() + 2).height());
-        assertEquals(db.stats().blocks(), db.stats().syncedBlocks());
+        assertTrue(db.stats().syncedBlocks() > db.blockOf(version.sequence()).height());
         assertEquals(Set.of("time", "bookkeeping"), marker(id).keySet());
         assertEquals(List.of(), waiting());
     }

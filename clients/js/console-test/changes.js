@@ -135,7 +135,7 @@ test("the changes show a new expiry, and tell two authors of one name apart", as
   assert.match(await textOf(page), /Valid until .* It no longer expires/);
   assert.equal(await page.locator("option", { hasText: /twin \(\w{16}\)/ }).count(), 2);
   await press(page, "Records");
-  assert.equal(await verdictOf(page, await savedEvidence(page)), "outcome valid");
+  assert.equal(await verdictOf(page, await savedEvidence(page)), "outcome partly");
   assert.match(await page.locator("[aria-label='Changes']").innerText(), /Valid until/);
 });
 

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
-import { marks, press, saved, settled, tab, textOf, visit } from "./browser.js";
+import { marks, mustBeAccessible, press, saved, settled, tab, textOf, visit } from "./browser.js";
 import { rewritten, single } from "./servers.js";
 
 const RECORD = "record?table=payments&key=acme/2026-03/P-1042";
@@ -73,6 +73,7 @@ test("an evidence file names other keys only after a warning", async (t) => {
   await press(page, "Save evidence");
   assert.match(await page.locator(".revealed").innerText(), /^client-b/);
   assert.match(await page.locator("dialog").innerText(), /Complete\s+proved/);
+  await mustBeAccessible(page, "the verdict");
   await press(page, "Leave out the proof");
   assert.match(await page.locator("dialog").innerText(), /Signed: neighbors.*Complete\s+signed/s);
   assert.doesNotMatch(await readFile(await saved(page, "Save the file"), "utf8"), /^\{"state":/m);

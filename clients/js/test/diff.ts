@@ -141,12 +141,14 @@ describe("diff", { timeout: 240_000, concurrency: true }, () => {
     await plain.createTable(table, { policy: "versioned", proved: true });
     await plain.put("a", "v", { table });
     const front = await Front.start(context, url);
-    for (const route of ["/diff", "/history"]) {
-      front.alter(route, (body) => JSON.stringify({ ...JSON.parse(body), breaks: ["A break."] }));
-    }
     const [verified, proved] = [false, true].map((proved) => new BlockDb(front.url, { keys, proved }));
     await assert.rejects(all(proved.diff({ table, author: "jonas" })), /give the principal's id, or \/jonas/);
-    for (const list of [verified.diff({ table }), proved.diff({ table }), verified.history("a", { table })]) {
+    for (const [route, list] of [
+      ["/diff", verified.diff({ table })],
+      ["/diff", proved.diff({ table })],
+      ["/history", verified.history("a", { table })],
+    ] as const) {
+      front.alter(route, (body) => JSON.stringify({ ...JSON.parse(body), breaks: ["A break."] }));
       await list.next();
       assert.deepEqual(list.warnings, ["A break."]);
     }

@@ -66,7 +66,7 @@ function totalsOf(stories) {
     .map((name) => [stored(name), sumOf(first.get(name) ?? [], oldest), sumOf(now.get(name) ?? [], newest)]);
   return rows.length === 0
     ? nothing
-    : html`${tableOf("Totals", ["Sum of", "As first written", "When this file was made"], rows, (i) => (i ? "number" : ""))}
+    : html`${tableOf("Totals", ["Sum of", "As first written", "At the end"], rows, (i) => (i ? "number" : ""))}
         <p class="aside">
           A sum adds the numbers of a field, whatever their units or currencies are.
           ${names.length > rows.length ? `Not shown: the sums of ${counted(names.length - rows.length, "more field")}.` : nothing}

@@ -5,8 +5,8 @@ import { html, nothing } from "lit-html";
 const SHOWN_CHARACTERS_MAX = 10_000;
 const SHOWN_BYTES_MAX = 256;
 const HIDDEN = /((?![\n\t])[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}])/u;
-/** A number that stands by itself. One with more digits than any amount must still fit on the page. */
-const AMOUNT = /((?<![\w./-])-?\d[\d.,']{0,28}\d(?![\w/-]))/;
+/** A date or a number that stands by itself. A number with more digits than any amount must still fit on the page. */
+const AMOUNT = /((?<![\w./-])(?:\d{4}-\d\d-\d\d|-?\d[\d.,']{0,28}\d)(?![\w/-]))/;
 const TOKEN = /"(?:[^"\\]|\\.)*"|[{}[\],:]|[^\s"{}[\],:]+/g;
 
 /** Such as "1 record" or "1,200 records". */

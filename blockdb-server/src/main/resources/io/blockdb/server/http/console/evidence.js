@@ -95,7 +95,7 @@ async function offer(page, selection) {
     </ul>`;
   page.dialog(
     "The file will get this verdict",
-    html`${notice(TONES[mark], html`<strong>${stored(headline.replace(/^✓ /, ""), 2000)}</strong>`)}
+    html`${notice(mark === "tick" && !pinned ? "info" : TONES[mark], html`<strong>${stored(headline.replace(/^✓ /, ""), 2000)}</strong>`)}
       ${facts(CLAIMS.map(([id, name]) => [name, html`<strong>${claims[id].word}</strong><p>${claims[id].text}</p>`]))}
       ${pinned ? nothing : html`<p class="soft">This check has used the server’s key, because you have pinned none.</p>`}
       ${reveals ? revealed : nothing}

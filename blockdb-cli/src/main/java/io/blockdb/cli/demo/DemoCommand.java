@@ -4,6 +4,7 @@ import io.blockdb.access.Grant;
 import io.blockdb.access.Principal;
 import io.blockdb.access.Role;
 import io.blockdb.cli.backend.Database;
+import io.blockdb.cli.backend.EmbeddedDatabase;
 import io.blockdb.cli.backend.OneShotDatabaseProvider;
 import io.blockdb.cli.demo.DemoUsers.Author;
 import io.blockdb.cli.options.DemoServers;
@@ -137,6 +138,8 @@ public final class DemoCommand extends SentenceCommand {
             new DemoDataWriter(users, clock).write();
             // The last block has the real time. A server warns of a ledger that ended long ago.
             clock.set(LocalDateTime.MAX);
+            // Only an admin can cause the first totals. Without them, most of the auditor's evidence is only signed.
+            boolean unused = EmbeddedDatabase.engine(db).provedTables().recordTotals(DemoDataWriter.PAYMENTS);
             db.accounts().setPassword(admin.id(), users.password().toCharArray());
             return users.password();
         });

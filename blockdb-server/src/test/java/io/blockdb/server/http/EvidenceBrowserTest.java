@@ -16,6 +16,7 @@ import io.blockdb.evidence.EvidenceSelection;
 import io.blockdb.evidence.EvidenceWriter;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.VerifierKey;
+import io.blockdb.service.Recording;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 class EvidenceBrowserTest {
     private static final TableName TABLE = TableName.of("pay");
+    private static final Recording UNBROKEN = new Recording(Recording.Source.DIRECT, 0, 0, List.of());
     private static final String MARKUP = "</script><!--<img src=x onerror=alert(1)>";
 
     @TempDir
@@ -53,7 +55,7 @@ class EvidenceBrowserTest {
         EvidenceSelection all = new EvidenceSelection(TABLE, false, new byte[0]);
         byte[] part = new EvidenceWriter(
                         () -> db, EvidenceWriter.Cosigners.NONE, all, EvidenceRights.EVERYTHING, 1 << 20)
-                .write(db.checkpoint(), List.of(), page, db.snapshot().timeMicros(), true);
+                .write(db::checkpoint, List.of(), page, db.snapshot().timeMicros(), true, UNBROKEN);
         return new String(EvidencePage.current().around(List.of(part)), StandardCharsets.UTF_8) + addedToPage;
     }
 

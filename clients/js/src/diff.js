@@ -4,7 +4,7 @@ import { fieldChanges } from "./differences.js";
 import { readEntry } from "./entry.js";
 import { formatDecimal, parseDecimal, plus } from "./find/values.js";
 import { Paging } from "./paging.js";
-import { pages, rangeOf, reportGaps, textOf, warningsIn } from "./reads.js";
+import { notesIn, pages, rangeOf, reportGaps, textOf } from "./reads.js";
 import { KINDS } from "./verifier/question.js";
 
 /**
@@ -51,7 +51,7 @@ async function* filteredPages(http, path, options, read, more, paging = new Pagi
     http.json({ path, query: { ...query, cursor }, signal }, (page) => {
       reportGaps(page, options);
       paging.notes.searched = page.textIfAny("searched") ?? "";
-      return { items: read(page), cursor: page.textIfAny("cursor"), warnings: warningsIn(page) };
+      return { items: read(page), cursor: page.textIfAny("cursor"), ...notesIn(page) };
     });
   for await (const items of pages(fetchPage, paging)) {
     yield* items;
@@ -143,8 +143,8 @@ export async function diffTotals(http, options) {
   for await (const soFar of diffPages(http, options, read, { count: true, sum: options.sum }, paging)) {
     Object.assign(all, soFar);
   }
-  const { warnings } = paging.notes;
-  return warnings.length > 0 ? { ...all, warnings } : all;
+  const { warnings, breaks } = paging.notes;
+  return { ...all, ...(warnings.length > 0 && { warnings }), ...(breaks.length > 0 && { breaks }) };
 }
 
 /** @type {(one: string, other?: string) => string} */

@@ -1,6 +1,6 @@
 // Lists that come in pages.
 
-/** @import { Listing } from "./types.js" */
+/** @import { Listing, SearchNotes } from "./types.js" */
 
 /** Which pages a read fetches, and what the server has said about them. */
 export class Paging {
@@ -9,11 +9,12 @@ export class Paging {
   start;
   /** @type {string | undefined} */
   following;
-  /** @type {{searched: string, warnings: string[]}} */
-  notes = { searched: "", warnings: [] };
+  /** @type {SearchNotes} */
+  notes = { searched: "", warnings: [], breaks: [] };
 
-  /** @param {string[]} warnings of one page */
-  warn(warnings) {
+  /** @param {Partial<SearchNotes>} notes of one page */
+  note({ warnings = [], breaks = [] }) {
+    this.notes.breaks = [...new Set([...this.notes.breaks, ...breaks])];
     this.notes.warnings = [...new Set([...this.notes.warnings, ...warnings])];
   }
 

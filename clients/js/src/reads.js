@@ -71,14 +71,17 @@ export function rangeOf(range, reverse = false) {
   return { bounds: { prefix, from, to }, fits };
 }
 
-/** @param {Fields} page Both fields say why a list may lack something. */
-export const warningsIn = (page) => ["warnings", "breaks"].flatMap((name) => (page.has(name) ? page.texts(name) : []));
+/** @param {Fields} page Returns why its list may lack something. */
+export function notesIn(page) {
+  const [warnings, breaks] = ["warnings", "breaks"].map((name) => (page.has(name) ? page.texts(name) : []));
+  return { warnings, breaks };
+}
 
 /**
  * @param {Fields} page
  * @param {string} name
  * @param {Parameters<typeof readEntry>[1]} known
- * @returns {Page<Entry> & {warnings: string[]}}
+ * @returns {Page<Entry> & ReturnType<typeof notesIn>}
  */
 export function readPage(page, name, known) {
   if (known.key && page.has("key") && !equal(page.bytes("key"), known.key)) {
@@ -88,13 +91,13 @@ export function readPage(page, name, known) {
   return {
     items: page.list(name).map((item) => readEntry(item, { ledgerId, ...known })),
     cursor: page.textIfAny("cursor"),
-    warnings: warningsIn(page),
+    ...notesIn(page),
   };
 }
 
 /**
  * @template T
- * @param {(cursor?: string) => Promise<Page<T> & {warnings?: string[]} | undefined>} fetchPage
+ * @param {(cursor?: string) => Promise<Page<T> & Partial<ReturnType<typeof notesIn>> | undefined>} fetchPage
  * @returns {AsyncGenerator<T[]>}
  */
 export async function* pages(fetchPage, paging = new Paging()) {
@@ -104,7 +107,7 @@ export async function* pages(fetchPage, paging = new Paging()) {
     if (cursor !== undefined && cursor === page?.cursor) {
       throw new MalformedAnswerError("the listing makes no progress: the server returned the same cursor again");
     }
-    paging.warn(page?.warnings ?? []);
+    paging.note(page ?? {});
     yield page?.items ?? [];
     cursor = page?.cursor;
   } while (cursor !== undefined && !paging.onePage);

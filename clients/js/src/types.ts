@@ -272,6 +272,8 @@ export interface DiffTotals extends Record<ChangeKind, number> {
   currencies: string[];
   /** What the server could not search, if anything. */
   warnings?: string[];
+  /** The breaks of the period, if it has some. */
+  breaks?: string[];
 }
 
 export interface Page<T> {
@@ -284,8 +286,10 @@ export interface Page<T> {
 /** What the server says about an unverified `diff` or `activity`, once a page is fetched. Otherwise both are empty. */
 export interface SearchNotes {
   searched: string;
-  /** What it could not search, and the breaks of the period. Show them, because the list may lack entries. */
+  /** What it could not search. Show them, because the list may lack entries. */
   warnings: string[];
+  /** The times of the period in which the ledger may have missed changes, in sentences. Show them too. */
+  breaks: string[];
 }
 
 /** It fetches pages as you iterate. A web application asks for one `page` at a time instead. */

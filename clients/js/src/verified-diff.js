@@ -64,7 +64,7 @@ function isLeftOut(author, wanted) {
  * @param {Reads} reads
  * @param {ProvedReads | undefined} proved
  * @param {DiffOptions} options
- * @param {Paging} paging gets the server's warnings
+ * @param {Paging} paging gets the server's warnings and breaks
  * @returns {AsyncGenerator<RecordChange, void>}
  */
 export async function* verifiedDiff(reads, proved, options, paging) {
@@ -161,7 +161,7 @@ class VerifiedDiff {
     const paging = new Paging();
     const isWanted = await authorFilter(asked.author ?? "");
     const takeWarnings = () => {
-      this.#paging.warn(paging.notes.warnings);
+      this.#paging.note(paging.notes);
       if (paging.notes.warnings.some((warning) => warning.startsWith(LEFT_OUT))) {
         throw leftOutError();
       }

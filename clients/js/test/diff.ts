@@ -135,7 +135,7 @@ describe("diff", { timeout: 240_000, concurrency: true }, () => {
     }
   });
 
-  test("a proved list takes no bare name, and each list passes on the server's warnings", async (context) => {
+  test("a proved list takes no bare name, and each list passes on the breaks", async (context) => {
     const { url, keys } = await single;
     const [plain, table] = [new BlockDb(url), "warned"];
     await plain.createTable(table, { policy: "versioned", proved: true });
@@ -150,7 +150,7 @@ describe("diff", { timeout: 240_000, concurrency: true }, () => {
     ] as const) {
       front.alter(route, (body) => JSON.stringify({ ...JSON.parse(body), breaks: ["A break."] }));
       await list.next();
-      assert.deepEqual(list.warnings, ["A break."]);
+      assert.deepEqual(list.breaks, ["A break."]);
     }
     await plain.put("4", "v", { table, onBehalfOf: "cy", reference: "overrules another user | also T-3" });
     await plain.put("5", "v", { table, onBehalfOf: "ann", reference: "T-3" });

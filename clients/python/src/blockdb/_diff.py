@@ -9,7 +9,7 @@ from decimal import MAX_PREC, Context, Decimal
 from typing import Any, Literal, TypeVar, cast, get_args
 
 from ._listing import Range
-from ._model import At, Entry, now, read_entry, read_warnings, to_time
+from ._model import At, Entry, now, read_breaks, read_entry, read_warnings, to_time
 from ._moment import Asked
 from ._reads import PlainReads
 from ._wire import Fields
@@ -92,6 +92,8 @@ class DiffTotals:
     """Some that the added values name. With several, a sum may have added euros to dollars."""
     warnings: tuple[str, ...] = ()
     """What the server could not search, so that the counts may be too low."""
+    breaks: tuple[str, ...] = ()
+    """As `Listing.breaks`."""
 
 
 def parse_small_object(value: bytes) -> Any:
@@ -201,7 +203,7 @@ class DiffQuery:
         currencies = frozenset(each for page in pages for each in page.currencies)
         counts = {kind: sum(page.counts[kind] for page in pages) for kind in pages[0].counts}
         warnings = tuple(dict.fromkeys(each for page in pages for each in page.warnings))
-        return DiffTotals(counts, sums, currencies, warnings)
+        return DiffTotals(counts, sums, currencies, warnings, pages[0].breaks)
 
 
 def read_change(row: Fields, keys: Range) -> RecordChange:
@@ -240,4 +242,4 @@ def _read_totals(page: Fields) -> list[DiffTotals]:
         sums[each.required("field", str)] = DiffSum(before, after, each.required("unreadable", int))
     currencies = frozenset(map(str, totals.required("currencies", list)))
     counts = {kind: totals.required(kind, int) for kind in get_args(ChangeKind)}
-    return [DiffTotals(counts, sums, currencies, read_warnings(page))]
+    return [DiffTotals(counts, sums, currencies, read_warnings(page), read_breaks(page))]

@@ -23,6 +23,7 @@ class Page(Generic[T]):
     """Asks for the next page, also in another process. None on the last page."""
     searched: str = ""
     warnings: tuple[str, ...] = ()
+    breaks: tuple[str, ...] = ()
 
 
 @dataclass
@@ -34,6 +35,7 @@ class Paging:
     following: str | None = None
     searched: str = ""
     warnings: tuple[str, ...] = ()
+    breaks: tuple[str, ...] = ()
 
     def require_whole(self, what: str) -> None:
         if self.one_page:
@@ -58,7 +60,7 @@ class Listing(Iterator[T]):
         """The first page, or the one for a `Page.cursor` of a call with the same arguments."""
         paging = Paging(one_page=True, start=cursor or None)
         items = list(self._read(paging))
-        return Page(items, paging.following, paging.searched, paging.warnings)
+        return Page(items, paging.following, paging.searched, paging.warnings, paging.breaks)
 
     @property
     def searched(self) -> str:
@@ -69,6 +71,11 @@ class Listing(Iterator[T]):
     def warnings(self) -> tuple[str, ...]:
         """As `searched`, for what the server could not search. Show them, because the list may lack entries."""
         return self._paging.warnings
+
+    @property
+    def breaks(self) -> tuple[str, ...]:
+        """The times of the period in which the ledger may have missed changes, in sentences. Show them too."""
+        return self._paging.breaks
 
 
 @dataclass(frozen=True)

@@ -358,8 +358,11 @@ def read_gaps(page: Fields) -> tuple[Gap, ...]:
 
 
 def read_warnings(page: Fields) -> tuple[str, ...]:
-    """Both fields say why a list may lack something."""
-    return tuple(str(text) for name in ("warnings", "breaks") for text in page.optional(name, list) or ())
+    return tuple(map(str, page.optional("warnings", list) or ()))
+
+
+def read_breaks(page: Fields) -> tuple[str, ...]:
+    return tuple(map(str, page.optional("breaks", list) or ()))
 
 
 def read_groups(page: Fields) -> list[Group]:

@@ -4,7 +4,7 @@ from collections.abc import Callable, Iterable, Iterator
 from typing import TypeVar
 
 from ._listing import EntriesAndCursor, Paging, Range, paged, with_values
-from ._model import Entry, Gap, OnGaps, Verdict, read_entry, read_found, read_gaps, read_warnings
+from ._model import Entry, Gap, OnGaps, Verdict, read_breaks, read_entry, read_found, read_gaps, read_warnings
 from ._moment import Asked, Moment
 from ._prover import Prover, as_answer, exists, in_order, unproved
 from ._transport import Transport
@@ -31,6 +31,7 @@ class PlainReads:
 
     def _note_warnings(self, page: Fields) -> None:
         self._paging.warnings = tuple(dict.fromkeys(self._paging.warnings + read_warnings(page)))
+        self._paging.breaks = tuple(dict.fromkeys(self._paging.breaks + read_breaks(page)))
 
     def pages(
         self, route: str, query: dict[str, object], at: dict[str, object], read: Callable[[Fields], list[T]]

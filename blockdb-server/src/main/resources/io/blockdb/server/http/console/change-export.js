@@ -5,7 +5,7 @@ import { Fields, toBase64 } from "./client/codec.js";
 import { readChange } from "./client/diff.js";
 import { flat } from "./client/differences.js";
 import { formatTime } from "./client/find/times.js";
-import { reportGaps, warningsIn } from "./client/reads.js";
+import { notesIn, reportGaps } from "./client/reads.js";
 import { parseAuthor } from "./client/verifier/author.js";
 import { base64 } from "./client/verifier/bytes.js";
 import { csvOf } from "./csv.js";
@@ -63,9 +63,10 @@ export async function fetchChanges(
     }
     return change;
   });
+  const { warnings, breaks } = notesIn(answer);
   const notes = {
     searched: answer.textIfAny("searched") ?? "",
-    warnings: warningsIn(answer),
+    warnings: [...warnings, ...breaks],
   };
   return { changes, answer, notes, cursor: answer.textIfAny("cursor") };
 }

@@ -78,12 +78,12 @@ export class ChangeList {
       const list = new ChangeList(page, source, question, async function* (verdict) {
         const changes = db.diff({ ...question, pageSize, verdict, signal: page.signal });
         for await (const change of changes) {
-          list.warn(changes.warnings);
+          list.warn([...changes.warnings, ...changes.breaks]);
           if (keeps(change)) {
             yield change;
           }
         }
-        list.warn(changes.warnings);
+        list.warn([...changes.warnings, ...changes.breaks]);
       });
       await list.showMore(page.lengths.get("changes"));
       list.authorName = await list.#nameOf(question.author ?? "");

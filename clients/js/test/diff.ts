@@ -133,6 +133,10 @@ describe("diff", { timeout: 240_000, concurrency: true }, () => {
       assert.deepEqual(await all(db.diff({ table, author: "/ann#T-3" })), []);
       assert.deepEqual(await all(db.diff({ table, author: "/ann", kinds: ["deleted"] })), []);
     }
+    await plain.put("4", "v", { table, onBehalfOf: "cy", reference: "overrules another user | also T-3" });
+    await plain.put("5", "v", { table, onBehalfOf: "ann", reference: "T-3" });
+    const proved = new BlockDb(silent.url, { keys, proved: true });
+    await assert.rejects(all(proved.diff({ table, author: "/ann#T-3" })), { code: "EntriesLeftOut" });
   });
 
   test("a proved list takes no bare name, and each list passes on the breaks", async (context) => {
@@ -152,10 +156,6 @@ describe("diff", { timeout: 240_000, concurrency: true }, () => {
       await list.next();
       assert.deepEqual(list.breaks, ["A break."]);
     }
-    await plain.put("4", "v", { table, onBehalfOf: "cy", reference: "overrules another user | also T-3" });
-    await plain.put("5", "v", { table, onBehalfOf: "ann", reference: "T-3" });
-    const proved = new BlockDb(silent.url, { keys, proved: true });
-    await assert.rejects(all(proved.diff({ table, author: "/ann#T-3" })), { code: "EntriesLeftOut" });
   });
 
   test("a server can hide a change only from a list that is its word", async (context) => {

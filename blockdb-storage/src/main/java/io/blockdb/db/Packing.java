@@ -1,5 +1,7 @@
 package io.blockdb.db;
 
+import java.util.Locale;
+
 /**
  * Whether a database packs the full segments of its ledger in the background, which makes them smaller and changes no
  * record or proof. Release 0.4.0 and older ones cannot open a database with a packed segment.
@@ -10,5 +12,11 @@ public enum Packing {
     /** It packs, and the directory remembers that. */
     ON,
     /** It packs no further segment, and the directory remembers that. Packed segments stay packed. */
-    OFF
+    OFF;
+
+    /** The word in the settings. */
+    @Override
+    public String toString() {
+        return name().toLowerCase(Locale.ROOT);
+    }
 }

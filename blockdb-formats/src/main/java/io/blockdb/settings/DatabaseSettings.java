@@ -75,7 +75,7 @@ public final class DatabaseSettings {
             TABLE.declare("page_cache_size", size(0, TB), "64MB").help("Heap memory for caching pages of SSTables.");
     public static final Setting<Long> SEGMENT_SIZE =
             TABLE.declare("segment_size", size(4 * KB, 4 * GB), "128MB").help("Size of a ledger file (segment).");
-    public static final Setting<Packing> PACKING = TABLE.declare("packing", word(Packing.class), "\"auto\"")
+    public static final Setting<Packing> PACKING = TABLE.declare("packing", word(Packing.class), "auto")
             .help(
                     "Whether full segments are packed to save space. The data directory remembers \"on\" and \"off\". With \"auto\", a",
                     "new database packs, and an upgraded, joined or restored one does not. Release 0.4.0 cannot open packed data.");

@@ -19,6 +19,7 @@ import java.util.List;
  * @param bodiesCrc checks what a reader has computed
  * @param columns those of {@link ColumnWriter}; or one, which is the bodies; or none
  */
+@SuppressWarnings("ByteBufferBackingArray") // Each buffer wraps a whole array.
 record ChunkHead(int length, int blocks, int entries, int bodiesCrc, List<Column> columns, List<ValueSlot> slots) {
     /** Limits the bodies of a chunk, its columns together, and the small values of a block. So it limits a reader's memory. */
     static final int BODIES_LENGTH_MAX = 4 << 20;

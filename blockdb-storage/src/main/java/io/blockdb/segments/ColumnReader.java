@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threading: one thread, for one call.
  */
+@SuppressWarnings("ByteBufferBackingArray") // Each buffer wraps a whole array.
 final class ColumnReader {
     /** A short frame is built as a full one first, which is longer by less than this. */
     private static final int SPARE_LENGTH = 256;

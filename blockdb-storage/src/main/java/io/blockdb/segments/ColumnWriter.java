@@ -13,6 +13,7 @@ import java.util.List;
  *
  * <p>Threading: one thread.
  */
+@SuppressWarnings("ByteBufferBackingArray") // Each buffer wraps a whole array.
 final class ColumnWriter {
     static final int COLUMNS = 5;
 

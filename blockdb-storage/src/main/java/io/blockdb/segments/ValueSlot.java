@@ -18,6 +18,7 @@ import java.util.zip.Inflater;
  * @param at where the slot begins, counted from the first slot of its chunk
  * @param storedLength of the slot; 0 if the value was erased before the file was written
  */
+@SuppressWarnings("ByteBufferBackingArray") // Each buffer wraps a whole array.
 record ValueSlot(long offset, int length, int rawLength, boolean salted, int at, int storedLength) {
     /** Stored on disk, never renumber. No state is 0, so a lost sector does not look like an erasure. */
     private static final byte AS_IT_WAS = 1;

@@ -159,13 +159,14 @@ public final class SegmentPacker {
     }
 
     /** Looks at one segment. */
-    StepResult step() throws IOException {
+    private StepResult step() {
         long number = next < segments.segments() ? next : dueRetry();
         if (number == 0 || state.hasFailed()) {
             return StepResult.DONE;
         }
         // A crash or a failed write can leave a value half erased, until the erasure is repeated.
         boolean mayBeHalfErased = state.index().erasures().pending() > 0;
+        StepResult outcome = StepResult.MORE;
         try {
             Result result = pack(number, true);
             if (result == Result.NO_ROOM) {
@@ -179,19 +180,19 @@ public final class SegmentPacker {
                     mayBeHalfErased && !retries.containsKey(number)
                             ? null
                             : "a segment stays unpacked. Run 'verify': " + e.getMessage());
-        } catch (AccessDeniedException e) {
-            if (!fileSystem.protectsOpenFiles()) {
-                throw e;
-            }
-            retry(
-                    number,
-                    retries.containsKey(number)
-                            ? "Windows refuses to replace " + segments.path(number)
-                                    + ". Close the programs that read it"
-                            : null);
+        } catch (IOException e) {
+            // One failure alarms nobody. It may hit the next segment too, so that one waits.
+            retry(number, retries.containsKey(number) ? failure(number, e) : null);
+            outcome = outcome.nextIn(RETRY_SOON);
         }
         next = Math.max(next, number + 1);
-        return StepResult.MORE;
+        return outcome;
+    }
+
+    private String failure(long number, IOException cause) {
+        return cause instanceof AccessDeniedException && fileSystem.protectsOpenFiles()
+                ? "Windows refuses to replace " + segments.path(number) + ". Close the programs that read it"
+                : segments.path(number) + " stays unpacked. Check the disk: " + cause;
     }
 
     /** A segment whose pause is over, or 0. */

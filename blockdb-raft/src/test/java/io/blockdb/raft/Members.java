@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Options;
+import io.blockdb.db.Packing;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.raft.group.MemberConfig;
 import io.blockdb.raft.group.MemberTimeouts;
@@ -29,6 +30,7 @@ import org.apache.ratis.server.raftlog.RaftLog;
 /** Members of one cluster in this process, on ports of the loopback address. */
 final class Members implements AutoCloseable {
     static final Options OPTIONS = Options.defaults()
+            .withPacking(Packing.OFF)
             .withMemtableSizeLimit(4 << 20)
             .withSegmentSize(4 << 20)
             .withPageCacheSize(4 << 20)

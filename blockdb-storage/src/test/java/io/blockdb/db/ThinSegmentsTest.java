@@ -59,6 +59,7 @@ class ThinSegmentsTest {
 
     private Options options(FileSystem files) {
         return Options.defaults()
+                .withPacking(Packing.OFF)
                 .withEnvironment(new Environment(files, time::incrementAndGet, new Random(time.get())::nextBytes))
                 .withDiskReserve(0)
                 .withBackgroundErasure(false);

@@ -45,6 +45,7 @@ class WindowsRulesTest {
     private final AtomicLong time = new AtomicLong(EngineFixture.BEGIN);
     private final MemoryFileSystem files = MemoryFileSystem.windows();
     private final Options options = Options.defaults()
+            .withPacking(Packing.OFF)
             .withEnvironment(new Environment(files, time::incrementAndGet, random::nextBytes))
             .withBackgroundErasure(false);
 

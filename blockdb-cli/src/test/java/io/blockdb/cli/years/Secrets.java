@@ -5,6 +5,8 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import io.blockdb.bucket.Bucket;
 import io.blockdb.bucket.Buckets;
 import io.blockdb.db.BackupEncryption;
+import io.blockdb.io.Environment;
+import io.blockdb.segments.SegmentFile;
 import io.blockdb.testing.S3Server;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
@@ -86,7 +88,7 @@ final class Secrets {
         Map<String, Set<String>> files = new TreeMap<>();
         try {
             if (!Files.isDirectory(path)) {
-                files.put(path.toString(), in(Files.readAllBytes(path)));
+                files.put(path.toString(), in(content(path)));
             } else if (!path.endsWith("quarantine")) {
                 try (DirectoryStream<Path> children = Files.newDirectoryStream(path)) {
                     for (Path child : children) {
@@ -97,6 +99,18 @@ final class Secrets {
             return files;
         } catch (NoSuchFileException deletedByTheServer) {
             return Map.of();
+        }
+    }
+
+    /** A packed file hides its text, so a segment is searched as it reads. */
+    private static byte[] content(Path path) throws IOException {
+        if (!path.getFileName().toString().contains(".seg")) {
+            return Files.readAllBytes(path);
+        }
+        try (SegmentFile file = SegmentFile.open(Environment.system().fileSystem(), path)) {
+            byte[] bytes = new byte[Math.toIntExact(file.size())];
+            file.read(0, bytes, 0, bytes.length);
+            return bytes;
         }
     }
 

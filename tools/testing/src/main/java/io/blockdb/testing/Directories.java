@@ -44,8 +44,12 @@ public final class Directories {
             public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) throws IOException {
                 try {
                     // Closing a lock file would release the lock of this process.
-                    if (attributes.size() >= text.length()
-                            && Files.readString(file, ISO_8859_1).contains(text)) {
+                    String content = attributes.size() < text.length() ? "" : Files.readString(file, ISO_8859_1);
+                    if (content.startsWith("BLOCKDBL") && content.startsWith("PACK", 16)) {
+                        throw new AssertionError(
+                                file + " is packed, which hides its text. Switch packing off in this test");
+                    }
+                    if (content.contains(text)) {
                         found.add(file);
                     }
                     return FileVisitResult.CONTINUE;

@@ -232,7 +232,7 @@ class OutboxSourcesTest {
     @Tag("soak")
     void speed(String product, boolean served) throws Exception {
         start(product, served);
-        int count = Integer.getInteger("blockdb.outbox.transactions", 60_000);
+        int count = Integer.getInteger("blockdb.outbox.transactions", 100_000);
         AtomicInteger next = new AtomicInteger();
         Callable<Void> application = () -> {
             try (Connection connection = source.begin()) {

@@ -45,7 +45,7 @@ class Author:
         A reference is also found with a mark of the command `follow` at its end, and a substitute by the real name.
         """
         names = (wanted.removeprefix(start) for start in ("", "/", f"{self.principal}/"))
-        if "%" in (self.on_behalf_of or "") and self.on_behalf_of in map(_end_user_of, names):
+        if self.on_behalf_of and "%" in self.on_behalf_of and self.on_behalf_of in map(_end_user_of, names):
             return True
         asked = Author.parse(wanted)
         if self.on_behalf_of is None or asked.on_behalf_of is None:

@@ -11,7 +11,7 @@ final class ProtectionAdvice {
     static final String SKIP = "--skip-later-protections";
 
     static final String ERASURE_WAITS =
-            "tables with --erase-after erase nothing for now, because a hold or a longer period"
+            "tables with --erase-after do not erase by age yet, because a hold or a longer period"
                     + " may be lost. Once the server runs, an admin checks both, and runs 'blockdb-cli --url URL erase --resume'";
 
     private ProtectionAdvice() {}

@@ -140,7 +140,7 @@ public final class PostgresUrl {
     }
 
     /**
-     * Of several hosts, the first that is a primary now. The driver would choose anew for each connection. A follower could then check
+     * Of several hosts, the first that is a primary now. The driver would choose again for each connection. A follower could then check
      * the history of one server, and read the log of another.
      *
      * @throws SQLException a transient one if primaries are on different timelines. The earlier one may be a former primary, or the

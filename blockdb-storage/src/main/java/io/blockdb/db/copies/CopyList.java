@@ -29,7 +29,7 @@ public record CopyList(List<Copy> copies) {
      * @param directory text, because the member may have another operating system
      * @param timeMicros no block of the copy is newer
      * @param height of the newest block; with shards, of shard 0
-     * @param changes how often its member has deleted it or written it anew. Without this count, an older list would bring a
+     * @param changes how often its member has deleted it or written it again. Without this count, an older list would bring a
      *     deleted copy back
      */
     public record Copy(String member, String directory, long timeMicros, long height, long changes) {

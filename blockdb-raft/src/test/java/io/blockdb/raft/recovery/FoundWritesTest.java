@@ -89,6 +89,7 @@ class FoundWritesTest {
             db.erase(TABLE, KEY, first.sequence(), "asked", "");
             assertNewBlocks(true, db);
             db.retention().eraseAfter(TABLE, Duration.ofDays(1), "");
+            db.retention().resume("");
             assertNewBlocks(true, db);
             now = now.plus(Duration.ofDays(2));
             db.retention().eraseDue();

@@ -35,17 +35,19 @@ async function makeFiles() {
 
 test("check.html takes a file, keys and checkpoints from the disk, and makes no request", async (t) => {
   await makeFiles();
-  const page = await tab(t, await single);
+  const server = await single;
+  /** @type {{checkpoints: {checkpoint: string, vkeys: string[]}[]}} */
+  const { checkpoints } = await server.admin.request("ledger/checkpoints");
+  await writeFile(at("other-keys"), checkpoints[0].vkeys[0]);
+  await writeFile(at("other-shard"), checkpoints[0].checkpoint);
+  const page = await tab(t, server);
   const address = pathToFileURL(`${bin}/../check.html`).href;
   /** @type {Set<string>} */
   const requests = new Set();
   page.on("request", (sent) => requests.add(sent.url()));
-  /** @type {(file: string, ...kept: string[]) => Promise<string>} */
-  const verdict = async (file, ...kept) => {
-    await page.goto(address);
-    const files = await Promise.all(
-      [file, "keys", ...kept].map(async (name) => ({ name, text: await readFile(at(name), "latin1") })),
-    );
+  /** @type {(...names: string[]) => Promise<string>} */
+  const drop = async (...names) => {
+    const files = await Promise.all(names.map(async (name) => ({ name, text: await readFile(at(name), "latin1") })));
     await page.evaluate((all) => {
       const dataTransfer = new DataTransfer();
       for (const { name, text } of all) {
@@ -55,6 +57,7 @@ test("check.html takes a file, keys and checkpoints from the disk, and makes no 
     }, files);
     return (await page.locator(".outcome").innerText()).replace(/\s+/g, " ");
   };
+  const verdict = (/** @type {string[]} */ ...names) => page.goto(address).then(() => drop("keys", ...names));
   assert.match(
     await verdict("honest"),
     /^payments, from .*: 1 changed Genuine proved .* Complete proved .* Recorded signed .* Not rewritten open/,
@@ -63,6 +66,9 @@ test("check.html takes a file, keys and checkpoints from the disk, and makes no 
   assert.match(await verdict("honest", "closing", "growth"), /Not rewritten open .* agrees with your checkpoint/);
   assert.match(await verdict("honest", "closing", "growth", "live"), /Not rewritten proved/);
   await mustBeAccessible(page, "check.html");
+  assert.match(await drop("other-keys"), /would replace your keys/);
+  assert.match(await verdict("honest", "other-shard", "live"), /Not rewritten proved/);
+  assert.match(await verdict("honest", "other-shard"), /^Not valid: your checkpoint belongs to another ledger/);
   assert.match(await verdict("prepared", "live"), /^Not valid: the file contradicts your checkpoint/);
   assert.match(await verdict("edited"), /^Not valid: /);
   assert.match(await verdict("edited", "honest"), /one file to check .* at a time/);

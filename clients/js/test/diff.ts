@@ -158,6 +158,17 @@ describe("diff", { timeout: 240_000, concurrency: true }, () => {
     }
   });
 
+  test("a proved table gets no tick from a server that refuses version 4", async (context) => {
+    const { url, keys, db } = await single;
+    const table = "older";
+    await db.createTable(table, { policy: "versioned", proved: true });
+    await db.put("a", "v", { table });
+    const front = await Front.start(context, url);
+    front.on("version=4", async () => problem(400, "InvalidRequest", { message: "unknown query parameter 'version'" }));
+    assert.equal((await db.evidenceFile({ table })).verdict.mark, "tick");
+    assert.equal((await new BlockDb(front.url, { keys }).evidenceFile({ table })).verdict.mark, "old");
+  });
+
   test("a server can hide a change only from a list that is its word", async (context) => {
     const { url, keys } = await single;
     const asked = { table: "hidden", from: await history(url, "hidden") };

@@ -23,10 +23,15 @@ import { growsInto } from "./tree.js";
 export async function compareKept(heads, { checkpoints, proofs }, signers, threshold) {
   const covered = heads.map(() => 0);
   const withoutEnds = signers.map((keys) => keys.map((key) => ({ ...key, end: undefined })));
-  for (const checkpoint of checkpoints) {
+  // A reader may give those of all shards, and the file of one record has only one shard.
+  const own = checkpoints.filter(({ origin }) => heads.some((head) => head.origin === origin));
+  must(
+    own.length > 0 || checkpoints.length === 0,
+    `your checkpoint belongs to another ledger, ${checkpoints[0]?.origin}`,
+  );
+  for (const checkpoint of own) {
     const yours = `your checkpoint of block ${checkpoint.size - 1}`;
     const at = heads.findIndex(({ origin }) => origin === checkpoint.origin);
-    must(at >= 0, `${yours} belongs to another ledger, ${checkpoint.origin}`);
     const isOlder = checkpoint.size <= heads[at].size;
     // The file's own checkpoint vouches for an older one, whoever has signed that.
     await checkSignatures(checkpoint, isOlder ? withoutEnds : signers, threshold).catch((problem) => {

@@ -100,7 +100,13 @@ function listKept() {
 const checkIfReady = () => ((evidenceFile || proofField.value) && keyField.value ? check() : show());
 
 /** @type {typeof putProof} Puts a dropped text where it belongs. */
-const place = (text, name) => (isProof(text) ? putProof(text, name) : putKey(text));
+function place(text, name) {
+  // The giver of the file also sends proofs. Keys under such a name must not replace the trusted ones.
+  if (!isProof(text) && ![text.trim().replaceAll("\r\n", "\n"), ""].includes(keyField.value.trim())) {
+    throw new Unreadable(`${name} would replace your keys. If you want that, empty their field first`);
+  }
+  (isProof(text) ? putProof : putKey)(text, name);
+}
 
 /**
  * @param {File[]} files

@@ -52,7 +52,7 @@ public final class LedgerRepairer {
     /** The number of blocks up to the newest one that the ledger itself has. */
     private long ownBlocks;
 
-    /** Whether the copy has the values that a block of the ledger lacks. */
+    /** Whether the copy may have the values that a block of the ledger lacks. */
     private boolean canRefill;
 
     private final MissingValueCheck values = new MissingValueCheck();
@@ -261,15 +261,16 @@ public final class LedgerRepairer {
         if (block == null) {
             // A value may have been erased in the ledger, in the copy or in both. The entry that erased it comes later.
             block = own.blockAfterOrWithout(point);
-            if (block != null && taken != null && taken.hash().equals(block.hash())) {
-                refill(plan, point, block, taken);
+            LedgerBlock spare = taken != null ? taken : other.blockAfterOrWithout(point);
+            if (block != null && spare != null && spare.hash().equals(block.hash())) {
+                refill(plan, point, block, spare);
                 ownBlocks = point.blocks() + 1;
                 return block;
             }
             if (block != null && !copyFirst) {
                 taken = null;
-            } else if (block == null && taken == null) {
-                taken = other.blockAfterOrWithout(point);
+            } else if (block == null) {
+                taken = spare;
             }
         }
         if (block != null && (taken == null || taken.hash().equals(block.hash()))) {
@@ -285,25 +286,30 @@ public final class LedgerRepairer {
         return taken;
     }
 
-    /** Takes a block from the copy if the ledger's own one lacks a value that was not erased. */
-    private void refill(SegmentRepairPlan plan, LedgerPoint point, LedgerBlock own, LedgerBlock whole)
+    /** Takes a block from the copy if the ledger's own one lacks a value that was not erased, and the copy's lacks none. */
+    private void refill(SegmentRepairPlan plan, LedgerPoint point, LedgerBlock own, LedgerBlock spare)
             throws IOException {
         canRefill = true;
-        boolean take = earlier != null && earlier.needsValuesOf(own);
+        boolean take = earlier != null && earlier.needsValuesOf(own) && earlier.values.explains(lackingIn(spare));
         if (take) {
-            plan.patch(whole, point);
+            plan.patch(spare, point);
         }
         confirmPatches();
-        values.block(take ? whole : own);
+        values.block(take ? spare : own);
     }
 
     /** Whether a block lacks a value that cannot have been erased. Call it after the examination. */
     private boolean needsValuesOf(LedgerBlock block) throws IOException {
-        MissingValueCheck lacking = new MissingValueCheck();
-        lacking.block(block);
+        MissingValueCheck lacking = lackingIn(block);
         // A lost block may have erased the value. So a value that is completely erased stays erased.
         boolean mayBeErased = !lost.isEmpty() && lacking.anyGone();
         return !mayBeErased && !values.explains(lacking);
+    }
+
+    private static MissingValueCheck lackingIn(LedgerBlock block) throws IOException {
+        MissingValueCheck lacking = new MissingValueCheck();
+        lacking.block(block);
+        return lacking;
     }
 
     /** Whether the segment ends at a point, as far as is known. */

@@ -6,6 +6,8 @@ import static io.blockdb.db.PackedScene.COPY;
 import static io.blockdb.db.PackedScene.ROOT;
 import static io.blockdb.db.PackedScene.isPacked;
 import static io.blockdb.db.PackedScene.options;
+import static io.blockdb.db.PackedScene.value;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -113,5 +115,28 @@ class PackedRepairTest {
 
         assertTrue(repair(scene.files, BACKUP).repaired());
         scene.assertHas(scene.files, ROOT, scene.records);
+    }
+
+    @Test
+    void aValueIsTakenFromABatchOfWhichAnotherWasErasedBeforeTheBackup() throws IOException {
+        PackedScene scene = new PackedScene(true);
+        int inBatch;
+        try (scene) {
+            scene.writeInto(2);
+            inBatch = scene.records + 5;
+            scene.writeInto(4);
+            scene.erase(inBatch + 1);
+            scene.db.pack();
+            scene.db.backup(BACKUP, COPY, QUIET);
+            scene.erase(inBatch + 2);
+        }
+        byte[] expected = unpacked(scene.files);
+        scene.files.setContent(ROOT.resolve(FILE), expected.clone());
+        String start = new String(value(inBatch), 0, 20, ISO_8859_1);
+        scene.files.corrupt(ROOT.resolve(FILE), new String(expected, ISO_8859_1).indexOf(start), 1);
+
+        RepairReport report = repair(scene.files, BACKUP);
+        assertTrue(report.repaired(), report::toString);
+        assertArrayEquals(expected, unpacked(scene.files));
     }
 }

@@ -5,6 +5,7 @@ import io.blockdb.base.CorruptionException;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.io.FileSystem;
 import io.blockdb.io.UncachedFile;
+import io.blockdb.segments.FrameIndex;
 import io.blockdb.segments.FrameIndexAudit;
 import java.io.Closeable;
 import java.io.IOException;
@@ -157,6 +158,10 @@ public final class LedgerScanner implements Closeable {
 
     private LedgerScanStep block(SegmentReader frames) throws IOException {
         RawBlock block = frames.rawBlockAt(offset);
+        FrameIndex.Start chunk = frames.segment().file().chunkAtHeight(block.height());
+        if (chunk != null && chunk.height() == block.height() && !(chunk.offset() == offset && block.mayBe(chunk))) {
+            throw wrongTable(frames.segment(), chunk);
+        }
         frameIndexes.frame(offset, block::mayBe);
         offset += block.frameLength();
         return LedgerScanStep.block(block);
@@ -173,9 +178,25 @@ public final class LedgerScanner implements Closeable {
             frames.expectZeros(behind);
         }
         segment.file().checkSpareParts(segment.name());
+        FrameIndex.Start ending =
+                new FrameIndex.Start(seal.lastHeight() + 1, segment.header().firstSequence() + seal.entries(), behind);
+        FrameIndex.Start named = segment.file().chunkAtHeight(ending.height());
+        if (named != null && !named.equals(ending)) {
+            throw wrongTable(segment, named);
+        }
         frameIndexes.seal();
         toNextSegment();
         return step;
+    }
+
+    /** Reads of single blocks trust the table of a packed file. A forged one could lead them to bytes that this walk never sees. */
+    private CorruptionException wrongTable(Segment segment, FrameIndex.Start named) {
+        return new CorruptionException(
+                segment.name(),
+                offset,
+                0,
+                "the table of the packed file does not fit its blocks: it has height %s and sequence %s at offset %s"
+                        .formatted(named.height(), named.sequence(), named.offset()));
     }
 
     /** Handles a segment that ends without a seal. That is the end of the ledger, unless the ledger must continue. */

@@ -118,6 +118,9 @@ record ChunkHead(int length, int blocks, int entries, int bodiesCrc, List<Column
         if (length == 0 || head.bodiesLength() > BODIES_LENGTH_MAX) {
             throw Frames.damage("a chunk cannot stand for " + length + " bytes");
         }
+        if (head.blocks == 0 && head.entries > 0) {
+            throw Frames.damage("it has entries, but no block");
+        }
         return head;
     }
 

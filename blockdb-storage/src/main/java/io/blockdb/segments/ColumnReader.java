@@ -82,12 +82,12 @@ final class ColumnReader {
         this.previousHash = readHash();
     }
 
-    /** The outline of the first block, or null if its root is not stored. */
+    /** The outline of the first block, or null if its root is not stored. A short frame has none that verify would see. */
     @Nullable
     BlockOutline outline() throws CorruptionException {
         readFields();
         Hash root = storedRoot;
-        if (root == null) {
+        if (root == null || has(ColumnWriter.SHORT)) {
             return null;
         }
         List<BlockOutline.Run> authors = new ArrayList<>();

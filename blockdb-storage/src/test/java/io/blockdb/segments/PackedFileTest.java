@@ -8,9 +8,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.sun.management.ThreadMXBean;
 import io.blockdb.base.ByteWriter;
 import io.blockdb.base.CorruptionException;
+import io.blockdb.base.Hash;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.io.ReadableFile;
 import io.blockdb.io.WritableFile;
+import io.blockdb.ledger.ChainAudit;
+import io.blockdb.ledger.Ledger;
+import io.blockdb.ledger.LedgerScanStep;
+import io.blockdb.ledger.LedgerScanner;
+import io.blockdb.ledger.RawBlock;
 import io.blockdb.testing.Sample;
 import io.blockdb.testing.Seed;
 import java.io.IOException;
@@ -62,16 +68,12 @@ class PackedFileTest {
         assertFalse(SegmentFile.hasDamagedLayout(files, FILE));
     }
 
-    @Test
-    @Tag("gate")
-    void hostileFilesWithRightChecksumsEndInBoundedMemory() throws IOException {
+    /** Fills the two lists with the chunks of the golden file. */
+    private PackedHeader readGolden(List<ChunkHead.Placed> places, List<Chunk> chunks) throws IOException {
         byte[] good = golden("packed.seg");
         files.setContent(FILE, good);
-        PackedHeader header;
-        List<ChunkHead.Placed> places = new ArrayList<>();
-        List<Chunk> chunks = new ArrayList<>();
         try (ReadableFile file = files.openForReading(FILE)) {
-            header = Objects.requireNonNull(PackedHeader.read(file));
+            PackedHeader header = Objects.requireNonNull(PackedHeader.read(file));
             ChunkTable table = ChunkTable.read(file, header);
             for (int i = 0; i < table.count(); i++) {
                 ChunkHead.Placed at = ChunkHead.read(file, table.position(i), header.nonce(), table.offset(i));
@@ -79,7 +81,55 @@ class PackedFileTest {
                 chunks.add(new Chunk(
                         at.head(), range(good, at.columnsAt(), at.slotsAt()), range(good, at.slotsAt(), at.endsAt())));
             }
+            return header;
         }
+    }
+
+    @Test
+    void verifyFindsATableThatCountsOtherBlocksThanTheFileHas() throws IOException {
+        List<Chunk> chunks = new ArrayList<>();
+        PackedHeader header = readGolden(new ArrayList<>(), chunks);
+        assertEquals(List.of(), findings());
+        Chunk seal = chunks.get(chunks.size() - 1);
+        ChunkHead lie = new ChunkHead(seal.head.length(), 1, 1, seal.head.bodiesCrc(), seal.head.columns(), List.of());
+        write(header, chunks, chunks.size() - 1, new Chunk(lie, seal.columns, seal.slots));
+        assertTrue(findings().toString().contains("does not fit its blocks"));
+    }
+
+    private List<String> findings() throws IOException {
+        List<String> found = new ArrayList<>();
+        ChainAudit chain = new ChainAudit(Ledger.GENESIS, new ChainAudit.Findings() {
+            @Override
+            public void damage(CorruptionException damage, long height) {
+                found.add(damage.reason());
+            }
+
+            @Override
+            public void block(long height, Hash hash) {}
+
+            @Override
+            public void missing(long from, long to) {}
+        });
+        try (LedgerScanner scanner = new LedgerScanner(files, Path.of("/"), Ledger.GENESIS, null)) {
+            for (LedgerScanStep step; (step = scanner.next()) != null; ) {
+                RawBlock block = step.block();
+                if (block == null) {
+                    chain.add(step);
+                } else {
+                    chain.add(block, block.decode());
+                }
+            }
+        }
+        return found;
+    }
+
+    @Test
+    @Tag("gate")
+    void hostileFilesWithRightChecksumsEndInBoundedMemory() throws IOException {
+        List<ChunkHead.Placed> places = new ArrayList<>();
+        List<Chunk> chunks = new ArrayList<>();
+        PackedHeader header = readGolden(places, chunks);
+        byte[] good = files.content(FILE);
         ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
         Set<String> reasons = new TreeSet<>();
         for (int round = 0; round < Sample.size("blockdb.rounds", 2_000, 50_000); round++) {

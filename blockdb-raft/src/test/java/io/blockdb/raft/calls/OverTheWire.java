@@ -12,7 +12,7 @@ public final class OverTheWire {
     private OverTheWire() {}
 
     public static Object call(Object target, Method method, Object[] arguments) throws Exception {
-        Object[] received = new Object[arguments.length];
+        Object[] received = new Object[method.getParameterCount()];
         for (int i = 0; i < received.length; i++) {
             received[i] = sent(method.getGenericParameterTypes()[i], arguments[i]);
         }

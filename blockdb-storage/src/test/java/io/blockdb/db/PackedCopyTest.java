@@ -87,7 +87,8 @@ class PackedCopyTest {
             } catch (IOException injected) {
                 assertTrue(files.crashed(), injected.toString());
             }
-            UnsyncedPolicy policy = UnsyncedPolicy.values()[random.nextInt(UnsyncedPolicy.values().length)];
+            List<UnsyncedPolicy> policies = List.of(UnsyncedPolicy.values());
+            UnsyncedPolicy policy = policies.get(random.nextInt(policies.size()));
             MemoryFileSystem later = files.crashClone(policy, random);
             assertDoesNotThrow(
                     () -> {

@@ -3,11 +3,14 @@ package io.blockdb.evidence;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.base.Author;
+import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
 import io.blockdb.base.TimeText;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.rules.PrincipalsTable;
+import io.blockdb.db.rules.ShardsTable;
 import io.blockdb.db.state.PrincipalReader;
+import io.blockdb.proof.ShardLayout;
 import io.blockdb.service.Cut;
 import io.blockdb.service.Entry;
 import io.blockdb.service.EntryDetail;
@@ -71,13 +74,36 @@ public final class EvidenceAudit {
             throws IOException {
         EvidenceAudit audit = new EvidenceAudit(evidence, ledgers);
         int shards = evidence.parts().get(0).beginning().shards();
-        if (shards == ledgers.size()) {
-            audit.compare(recordings);
-        } else {
+        if (shards != ledgers.size()) {
             audit.findings.differs("the database has " + AuditFindings.count(ledgers.size(), "shard")
                     + ", but the file has " + shards);
+        } else if (audit.partsAreOfTheirShards()) {
+            audit.compare(recordings);
         }
         return audit.findings;
+    }
+
+    /** A file of version 1 or 2 has no layout. So a shard that lacks a record could answer in place of the one that has it. */
+    private boolean partsAreOfTheirShards() throws IOException {
+        Entry entry = ledgers.size() == 1
+                ? null
+                : Task.await(ledgers.get(0).read(ReadPoint.NOW))
+                        .get(ShardLayout.TABLE, ShardsTable.key(), EntryDetail.VALUE);
+        if (entry == null) {
+            return true;
+        }
+        ShardLayout layout =
+                ShardsTable.parse(Objects.requireNonNull(entry.revision().value()));
+        for (Evidence.Part part : evidence.parts()) {
+            int shard = part.beginning().shard();
+            LedgerId found = part.beginning().head().origin().ledgerId();
+            if (!layout.ledger(shard).equals(found)) {
+                findings.differs("the ledger of shard " + shard + " differs: expected " + layout.ledger(shard)
+                        + ", found " + found);
+                return false;
+            }
+        }
+        return true;
     }
 
     private void compare(Recordings recordings) throws IOException {

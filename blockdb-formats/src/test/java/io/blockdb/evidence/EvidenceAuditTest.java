@@ -14,6 +14,7 @@ import io.blockdb.db.WriteBatch;
 import io.blockdb.db.format.Break;
 import io.blockdb.evidence.EvidenceQuestion.Kind;
 import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.ShardLayout;
 import io.blockdb.service.LocalStore;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.service.Recording;
@@ -94,6 +95,20 @@ class EvidenceAuditTest {
                 UTF_8);
     }
 
+    /** A file of version 1. */
+    private String history(byte[] record) throws IOException {
+        EvidenceSelection key = new EvidenceSelection(PAY, true, record);
+        return new String(
+                new EvidenceWriter(() -> db, EvidenceWriter.Cosigners.NONE, key, EvidenceRights.EVERYTHING, 1 << 20)
+                        .write(
+                                db.checkpoint(),
+                                List.of(),
+                                EvidencePage.current().hash(),
+                                db.snapshot().timeMicros(),
+                                true),
+                UTF_8);
+    }
+
     /** Replaces a pattern, and seals the lines again. */
     private String forged(String data, String pattern, String replacement) throws Exception {
         String honest = data.substring(0, data.indexOf("{\"seal\""));
@@ -101,10 +116,7 @@ class EvidenceAuditTest {
         assertNotEquals(honest, edited);
         EvidenceLineBuffer lines = new EvidenceLineBuffer(1 << 20);
         edited.lines().forEach(lines::add);
-        Checkpoint head = EvidenceChecker.checkWithOwnKeys(data)
-                .parts()
-                .get(0)
-                .beginning()
+        Checkpoint head = EvidencePartChecker.beginning(data.lines().findFirst().orElseThrow())
                 .head();
         String seal = db.seal(head, lines.hash()).note();
         lines.add(json -> json.writeStringField("seal", seal));
@@ -268,18 +280,32 @@ class EvidenceAuditTest {
         fails("lacks an entry of 'a': changed", without(changes, 9000));
         fails("a row differs: expected 'a' changed", without(changes, 120));
 
-        EvidenceSelection key = new EvidenceSelection(PAY, true, "a".getBytes(UTF_8));
-        String history = new String(
-                new EvidenceWriter(() -> db, EvidenceWriter.Cosigners.NONE, key, EvidenceRights.EVERYTHING, 1 << 20)
-                        .write(
-                                db.checkpoint(),
-                                List.of(),
-                                EvidencePage.current().hash(),
-                                db.snapshot().timeMicros(),
-                                true),
-                UTF_8);
+        String history = history("a".getBytes(UTF_8));
         passes("has no break", history);
         fails("lacks an entry of 'a': added", without(history, 1));
+    }
+
+    @Test
+    void aShardCannotAnswerForAnother() throws Exception {
+        db.close();
+        db = BlockDb.open(temp.resolve("first"), Options.defaults());
+        try (BlockDb second = BlockDb.open(temp.resolve("second"), Options.defaults())) {
+            ShardLayout layout = new ShardLayout(
+                    1, List.of(db.keys().get(0).key(), second.keys().get(0).key()));
+            db.shard().declare(layout);
+            second.shard().declare(layout);
+            byte[] key = {0};
+            while (layout.shardOf(PAY, key) == 0) {
+                key[0]++;
+            }
+            second.put(PAY, key, total(9));
+            Evidence empty = EvidenceChecker.checkWithOwnKeys(forged(history(key), "\"shard\":0", "\"shard\":1"));
+
+            String found = EvidenceAudit.of(empty, List.of(store, new LocalStore(() -> second)), store::recording)
+                    .differences()
+                    .toString();
+            assertTrue(found.contains("the ledger of shard 1 differs"), found);
+        }
     }
 
     @Test

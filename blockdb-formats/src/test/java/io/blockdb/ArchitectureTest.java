@@ -22,7 +22,7 @@ class ArchitectureTest extends ModuleRules {
             "anchors",
             List.of("base", "io", "proof", "bucket"),
             "evidence",
-            List.of("base", "proof", "anchors", "db", "service"));
+            List.of("base", "proof", "access", "anchors", "db", "service"));
 
     ArchitectureTest() {
         super(

@@ -226,12 +226,18 @@ final class PartAudit {
         return names;
     }
 
-    /** A search has only the newest entries. Whole histories may withhold a value in place of its erasure, and say so. */
+    /** Whether the part needs a write or an erasure of the period, also if that is no row. */
     private boolean mustShow(byte[] key, boolean isWrite) {
         EvidenceQuestion question = part.beginning().question();
-        return question == null
-                ? isWrite && part.beginning().selection().range().contains(key)
-                : question.kind() != EvidenceQuestion.Kind.FIND && records.containsKey(key);
+        if (question == null) {
+            // Whole histories may withhold a value in place of its erasure, and say so.
+            return isWrite && part.beginning().selection().range().contains(key);
+        }
+        return switch (question.kind()) {
+            case DIFF -> records.containsKey(key);
+            case LOG -> isWrite && records.containsKey(key);
+            case FIND -> false;
+        };
     }
 
     private static long sequenceOf(@Nullable ProvedEntry entry) {

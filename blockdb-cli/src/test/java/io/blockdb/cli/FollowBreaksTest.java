@@ -145,4 +145,18 @@ final class FollowBreaksTest extends FollowFixture {
         cli.set("BLOCKDB_TOKEN", tokens.get(1));
         assertEquals(List.of(), causes("log"));
     }
+
+    @Test
+    void theBreaksOfAnInterruptedFirstStartAreNoForeignRecords() throws Exception {
+        cli.run("table", "create", "postgres_position", "--policy", "versioned").done();
+        cli.run(
+                        "put",
+                        "breaks/public.t",
+                        "{\"breaks\":[{\"kind\":\"load\",\"from\":0,\"until\":0}]}",
+                        "-t",
+                        "postgres_position")
+                .done();
+        sync("t");
+        assertWarned("");
+    }
 }

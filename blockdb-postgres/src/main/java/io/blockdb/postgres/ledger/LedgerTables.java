@@ -13,6 +13,7 @@ import io.blockdb.postgres.source.FollowException;
 import io.blockdb.postgres.source.FollowerName;
 import io.blockdb.service.ErrorCode;
 import io.blockdb.service.Moment;
+import io.blockdb.service.SourceRecords;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,6 +21,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /** Creates a follower's tables in BlockDB, and refuses those that it cannot use. */
 public record LedgerTables(LedgerServer server, FollowerName name) {
@@ -89,7 +91,7 @@ public record LedgerTables(LedgerServer server, FollowerName name) {
             TablePolicy policy = missing.remove(found);
             if (policy != null) {
                 requireUsable(table, policy);
-                // An interrupted first start may have left the states of some tables beside no position.
+                // An interrupted first start may have left the states and breaks of some tables beside no position.
                 boolean unused = events.containsKey(found) ? !own.contains(found) : own.isEmpty();
                 if (unused && !(found.equals(name.position()) && hasOnlyTableStates(moment))) {
                     requireUnused(moment, found, existing);
@@ -123,7 +125,9 @@ public record LedgerTables(LedgerServer server, FollowerName name) {
     private boolean hasOnlyTableStates(Moment moment) throws IOException {
         RowStore.Cursor records = RowStore.Cursor.of(moment, name.position(), KeyRange.all());
         RowStore.Row row = records.next();
-        while (row != null && row.key().text().startsWith(Position.TABLE_PREFIX)) {
+        while (row != null
+                && Stream.of(Position.TABLE_PREFIX, SourceRecords.BREAKS_PREFIX)
+                        .anyMatch(row.key().text()::startsWith)) {
             row = records.next();
         }
         return row == null;

@@ -11,6 +11,7 @@ import io.blockdb.server.http.RequestMemory;
 import io.blockdb.server.http.Route;
 import io.blockdb.server.http.RouteAccess;
 import io.blockdb.server.http.json.DiffJson;
+import io.blockdb.server.http.json.JsonByteEncoding;
 import io.blockdb.server.http.json.NameValidator;
 import io.blockdb.server.http.json.RecordJson;
 import io.blockdb.server.proofs.LedgerTarget;
@@ -43,15 +44,14 @@ record DiffResource(LedgerResolver targets, SnapshotRead reading) {
     }
 
     private void breaks(Context ctx, LedgerTarget target) throws IOException {
+        JsonByteEncoding encoding = HttpArguments.encoding(ctx);
         String key = ctx.queryParam("key");
         TableName table = ctx.queryParam("table") == null && key == null ? null : HttpArguments.table(ctx);
         ReadPoint from = ctx.queryParam("from") == null ? null : SnapshotRead.point(ctx, "from", target, key != null);
         ReadPoint end = SnapshotRead.point(ctx, "to", target, key != null);
         ReadPoint to = key == null
                 ? end
-                : end.only(
-                        HttpArguments.table(ctx),
-                        NameValidator.checkedKey(HttpArguments.encoding(ctx).decode("key", key), "key"));
+                : end.only(HttpArguments.table(ctx), NameValidator.checkedKey(encoding.decode("key", key), "key"));
         HttpReplies.when(ctx, target.guard().confirm(to.consistency(), to.maxLagMillis()), caller -> {
             RequestMemory.of(ctx).awaitTurn();
             List<String> warnings = target.store().breakWarnings(table, from, to);

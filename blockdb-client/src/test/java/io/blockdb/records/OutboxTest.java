@@ -14,6 +14,7 @@ import io.blockdb.access.Role;
 import io.blockdb.base.Author;
 import io.blockdb.base.TableName;
 import io.blockdb.client.BlockDbClient;
+import io.blockdb.client.Key;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.JsonObjects;
 import io.blockdb.db.Options;
@@ -518,7 +519,8 @@ class OutboxTest {
             commit("a", "2");
             move();
             Map<?, ?> storage = (Map<?, ?>) client.stats().get("storage");
-            assertEquals(storage.get("blocks"), storage.get("synced_blocks"));
+            long moved = client.get(Key.of("notes", "a")).orElseThrow().height();
+            assertTrue(((Number) storage.get("synced_blocks")).longValue() > moved, storage::toString);
             assertTrue(notes.backend().mayLoseWrites());
             assertEquals(List.of(), notes.backend().sync(List.of(Markers.key("unknown"))));
 

@@ -84,6 +84,7 @@ class ArchitectureTest extends ModuleRules {
             Map.entry("signers", List.of("javax.net.ssl..", "com.fasterxml.jackson.core..")),
             Map.entry("sstable", List.of("net.jpountz..")),
             Map.entry("segments", List.of("net.jpountz..")),
+            Map.entry("service", List.of("com.fasterxml.jackson.core..")),
             Map.entry("db", List.of("com.fasterxml.jackson.core..")));
 
     ArchitectureTest() {

@@ -216,7 +216,7 @@ class LedgerCorruptionTest {
         write();
         byte[] longer = java.util.Arrays.copyOf(fileSystem.content(HEAD), 200);
         fileSystem.setContent(HEAD, longer);
-        change(HEAD, 15, 2, 8, 12, longer.length);
+        change(HEAD, 15, 3, 8, 12, longer.length);
         expectTooNew();
     }
 

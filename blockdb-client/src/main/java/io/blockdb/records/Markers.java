@@ -135,12 +135,12 @@ record Markers(Backend ledger) {
     }
 
     /** Records that a table gets its changes from a source, unless the ledger knows that. */
-    void writeTable(String table, String source, Instant firstChange) {
+    void writeTable(String table, long source, Instant firstChange) {
         writeTime(key(SourceRecords.TABLE_PREFIX + table + "/" + source), firstChange);
     }
 
     /** Records that the ledger has a source's transactions up to a time. Its relays share one record a minute. */
-    void writeReached(String source, Instant time) {
+    void writeReached(long source, Instant time) {
         writeTime(key(SourceRecords.REACHED_PREFIX + source + "/" + time.truncatedTo(ChronoUnit.MINUTES)), time);
     }
 

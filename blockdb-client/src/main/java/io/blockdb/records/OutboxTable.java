@@ -1,6 +1,7 @@
 package io.blockdb.records;
 
 import io.blockdb.records.LedgerException.Reason;
+import java.security.SecureRandom;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -26,6 +27,12 @@ record OutboxTable(DataSource source) {
     /** Drivers keep a whole result in memory. So a larger row is fetched by itself, while the rows so far leave room. */
     private static final int LISTED_BYTES_MAX = SourceTransaction.BYTES_MAX / ROWS_MAX;
 
+    /**
+     * The column {@code moves} has the source's id times this, plus the count of moves. So the id needs no column of its own, and a relay
+     * that only counts leaves it alone.
+     */
+    private static final long MOVES_PER_ID = 100_000_000_000L;
+
     private static final Set<String> LIKE_MYSQL = Set.of("MariaDB", "MySQL");
     private static final Set<String> LIKE_POSTGRESQL = Set.of("H2", "PostgreSQL");
 
@@ -50,7 +57,7 @@ record OutboxTable(DataSource source) {
     record Rows(List<Row> oldest, boolean more, LastMove before) {}
 
     /** The ids by which a source and its ledger know each other. */
-    record Pairing(String ledger, String source) {}
+    record Pairing(String ledger, long source) {}
 
     private interface Work<T> {
         T with(Connection connection) throws SQLException;
@@ -97,7 +104,7 @@ record OutboxTable(DataSource source) {
                         + " PRIMARY KEY, id VARCHAR(36) NOT NULL, bytes INT NOT NULL, content "
                         + (mysql ? "MEDIUMBLOB" : "BYTEA") + " NOT NULL)" + engine,
                 "CREATE TABLE IF NOT EXISTS blockdb_outbox_target (seq INT PRIMARY KEY, id VARCHAR(36) NOT NULL,"
-                        + " source_id VARCHAR(36) NOT NULL, moves BIGINT NOT NULL, last_ids TEXT)" + engine);
+                        + " moves BIGINT NOT NULL, last_ids TEXT)" + engine);
     }
 
     static void insert(Connection connection, byte[] content) {
@@ -142,7 +149,7 @@ record OutboxTable(DataSource source) {
             if (!found.next()) {
                 return new LastMove(0, List.of());
             }
-            long moves = found.getLong(1);
+            long moves = found.getLong(1) % MOVES_PER_ID;
             String ids = found.getString(2);
             return new LastMove(moves, ids == null || ids.isEmpty() ? List.of() : List.of(ids.split(",")));
         }
@@ -183,12 +190,12 @@ record OutboxTable(DataSource source) {
      * Deletes the rows, and keeps these ids as the last move. It does nothing and returns false if another relay has deleted rows
      * meanwhile, because those may be newer.
      */
-    boolean delete(List<Row> rows, LastMove before, List<String> ids) {
+    boolean delete(long sourceId, List<Row> rows, LastMove before, List<String> ids) {
         return transact("update blockdb_outbox_target and delete from blockdb_outbox", connection -> {
             try (PreparedStatement update = connection.prepareStatement(
                     "UPDATE blockdb_outbox_target SET moves = moves + 1, last_ids = ? WHERE moves = ?")) {
                 update.setString(1, String.join(",", ids));
-                update.setLong(2, before.moves());
+                update.setLong(2, sourceId * MOVES_PER_ID + before.moves());
                 if (update.executeUpdate() == 0) {
                     return false;
                 }
@@ -210,22 +217,34 @@ record OutboxTable(DataSource source) {
     /** Says which ledger gets the rows. The first relay sets it; one that tries at the same moment fails once. */
     Pairing target(String ifFirst) {
         return transact("read or set blockdb_outbox_target", connection -> {
-            try (PreparedStatement select =
-                            connection.prepareStatement("SELECT id, source_id FROM blockdb_outbox_target");
-                    ResultSet found = select.executeQuery()) {
-                if (found.next()) {
-                    return new Pairing(found.getString(1), found.getString(2));
-                }
+            Pairing found = pairing(connection, ifFirst);
+            if (found.source() != 0) {
+                return found;
             }
-            try (PreparedStatement insert = connection.prepareStatement(
-                    "INSERT INTO blockdb_outbox_target (seq, id, source_id, moves) VALUES (1, ?, ?, 0)")) {
-                Pairing first = new Pairing(ifFirst, UUID.randomUUID().toString());
-                insert.setString(1, first.ledger());
-                insert.setString(2, first.source());
-                insert.executeUpdate();
-                return first;
+            try (PreparedStatement update = connection.prepareStatement(
+                    "UPDATE blockdb_outbox_target SET moves = moves + ? WHERE moves < " + MOVES_PER_ID)) {
+                update.setLong(1, new SecureRandom().nextLong(1, Long.MAX_VALUE / MOVES_PER_ID) * MOVES_PER_ID);
+                update.executeUpdate();
             }
+            // Another relay may have chosen the id first.
+            return pairing(connection, ifFirst);
         });
+    }
+
+    /** The source's id is 0 until a relay has chosen it. */
+    private static Pairing pairing(Connection connection, String ifFirst) throws SQLException {
+        try (PreparedStatement select = connection.prepareStatement("SELECT id, moves FROM blockdb_outbox_target");
+                ResultSet found = select.executeQuery()) {
+            if (found.next()) {
+                return new Pairing(found.getString(1), found.getLong(2) / MOVES_PER_ID);
+            }
+        }
+        try (PreparedStatement insert =
+                connection.prepareStatement("INSERT INTO blockdb_outbox_target (seq, id, moves) VALUES (1, ?, 0)")) {
+            insert.setString(1, ifFirst);
+            insert.executeUpdate();
+            return new Pairing(ifFirst, 0);
+        }
     }
 
     private <T> T transact(String what, Work<T> work) {

@@ -58,7 +58,7 @@ final class RowMover {
     private final AtomicLong moved = new AtomicLong();
     private volatile Instant completeUntil = Instant.now();
     private String target = "";
-    private String source = "";
+    private long source;
 
     /** The tables that the ledger was lately seen to know as this source's. */
     private final Set<String> knownTables = new HashSet<>();
@@ -130,7 +130,7 @@ final class RowMover {
             sync(List.of(Bookkeeping.SOURCE_KEY));
         }
         OutboxTable.Pairing pairing = table.target(found);
-        if (!source.equals(pairing.source())) {
+        if (source != pairing.source()) {
             knownTables.clear();
         }
         source = pairing.source();
@@ -211,7 +211,7 @@ final class RowMover {
                     new ArrayList<>(sync(written.stream().map(Row::id).toList()));
             // The client's retries can hide a restore since the first check, and the delete replaces these ids.
             ids.addAll(before.ids());
-            table.delete(written, before, requireKept(ids));
+            table.delete(source, written, before, requireKept(ids));
             moved.addAndGet(written.size());
         }
     }

@@ -265,7 +265,11 @@ class OutboxTest {
 
         sql("INSERT INTO blockdb_outbox SELECT * FROM saved; ALTER TABLE blockdb_outbox ALTER seq RESTART WITH 2");
         commit("b", "after the restore");
-        assertTrue(table.delete(ofSlowRelay.subList(1, 2), table.read().before(), List.of()));
+        assertTrue(table.delete(
+                table.target("").source(),
+                ofSlowRelay.subList(1, 2),
+                table.read().before(),
+                List.of()));
         move();
         assertEquals(List.of("after the restore", "before the restore"), values("b"));
         assertEquals(List.of("null"), values("a"));
@@ -284,6 +288,27 @@ class OutboxTest {
             assertTrue(recording.loaded() <= committed && committed <= recording.reached(), recording::toString);
             assertEquals(List.of(), recording.breaks());
         }
+    }
+
+    @Test
+    void aSourceWithoutAnIdGetsOneWithoutTheRightToAlterItsTables() throws Exception {
+        commit("a", "1");
+        move();
+        long forgotten = table.target("").source();
+        sql("""
+                CREATE TABLE older AS SELECT seq, id, CAST(7 AS BIGINT) AS moves, last_ids FROM blockdb_outbox_target;
+                DROP TABLE blockdb_outbox_target; ALTER TABLE older RENAME TO blockdb_outbox_target;
+                CREATE USER relay PASSWORD ''; GRANT SELECT, DELETE ON blockdb_outbox TO relay;
+                GRANT SELECT, UPDATE ON blockdb_outbox_target TO relay""");
+        source.setUser("relay");
+        commit("a", "2");
+        move();
+        assertEquals(List.of("2", "1"), values("a"));
+        assertEquals(List.of(), waiting());
+        assertEquals(8, table.read().before().moves());
+        long id = table.target("").source();
+        assertTrue(id != 0 && id != forgotten, "the id is " + id);
+        assertTrue(marker("table/notes/" + id).containsKey("micros"));
     }
 
     @Test
@@ -389,7 +414,7 @@ class OutboxTest {
         use(TestDatabase.embedded(temp.resolve("data"), Options.defaults()));
         commit("a", "lost");
         move();
-        assertFalse(table.delete(ofSlowRelay.oldest(), ofSlowRelay.before(), List.of()));
+        assertFalse(table.delete(table.target("").source(), ofSlowRelay.oldest(), ofSlowRelay.before(), List.of()));
         return backup;
     }
 

@@ -72,6 +72,21 @@ final class FollowBreaksTest extends FollowFixture {
     }
 
     @Test
+    void aRepairThatFindsDifferencesWithoutAKnownGapRecordsABreak() throws Exception {
+        sync("t");
+        says(0, "Recorded", follow("--once --repair"));
+        assertWarned("");
+        cli.run("delete", "1", "-t", "public.t").done();
+        Instant differing = Instant.now();
+        sync("t");
+        says(0, "repaired 1 row", follow("--once --repair"));
+        assertWarned(" --to " + differing, GAP);
+        assertWarned(" --from " + Instant.now());
+        String file = temp.resolve("period.html").toString();
+        says(0, GAP, cli.run("evidence", "-t", "public.t", "--to", differing.toString(), "--output", file));
+    }
+
+    @Test
     @Tag("full")
     void shardsGiveTheSameWarnings() throws Exception {
         stopServer();

@@ -120,6 +120,9 @@ public final class TableRepair {
     private long compared;
     private long differences;
 
+    /** The differences that only fill values which the stream has left unknown. */
+    private long fills;
+
     /** Keys can change without a message in the log. An erased row would then look like a new one. */
     private static final class Probe {
         final RowKey erased;
@@ -320,6 +323,7 @@ public final class TableRepair {
                     RowFormat.Value filled = format.fill(json, Objects.requireNonNull(fresh.get(key)));
                     if (!Arrays.equals(filled.json(), json)) {
                         add(key, filled, stored);
+                        fills++;
                     }
                 }
             });
@@ -439,6 +443,10 @@ public final class TableRepair {
     }
 
     private void write(FollowState state, boolean complete) throws IOException {
+        if (doubt.cause() == Doubt.Cause.REPAIR && differences > fills) {
+            // The break comes first, because after a crash the written rows would differ no more.
+            writer.storeUndatedGap(name);
+        }
         Map<String, String> details = new HashMap<>(StampWatcher.describe(doubt));
         details.put("table", JsonText.quote(name.toString()));
         if (complete) {

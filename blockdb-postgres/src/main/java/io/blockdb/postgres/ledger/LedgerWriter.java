@@ -38,6 +38,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -322,9 +323,18 @@ public final class LedgerWriter implements RowStore {
 
     /** Records that a table should be followed, but cannot be added yet. */
     public void storeWaiting(String table) throws IOException {
+        storeBreaks(table, TableBreaks::beforeLoad);
+    }
+
+    /** Records that a table in doubt has missed changes at an unknown time. The break ends with the doubt. */
+    public void storeUndatedGap(TableName table) throws IOException {
+        storeBreaks(table.toString(), TableBreaks::withUndatedGap);
+    }
+
+    private void storeBreaks(String table, UnaryOperator<TableBreaks> change) throws IOException {
         flush();
         storeEarlierBreaks();
-        commitInBatches(own.changedBreaks(table, TableBreaks::beforeLoad));
+        commitInBatches(own.changedBreaks(table, change));
     }
 
     private void storeEarlierBreaks() throws IOException {

@@ -25,8 +25,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The times in which a table's changes may be missing, oldest first. Only the last break can lack its end. They follow from the
- * table's states alone, so the states that release 0.4.0 has stored give the earlier ones.
+ * The times in which a table's changes may be missing, oldest first. Only the last break can lack its end. Apart from
+ * {@link #withUndatedGap}, they follow from the table's states, so the states that release 0.4.0 has stored give the earlier ones.
  */
 record TableBreaks(List<Span> all) {
 
@@ -59,6 +59,17 @@ record TableBreaks(List<Span> all) {
     /** The breaks of a table that should be followed, but is not yet. */
     TableBreaks beforeLoad() {
         return all.isEmpty() ? new TableBreaks(List.of(new Span(Kind.LOAD, 0, 0, 0))) : this;
+    }
+
+    /** The breaks once rows differ for no known reason. Nothing says since when, so the gap begins where the last break has ended. */
+    TableBreaks withUndatedGap() {
+        Span last = all.isEmpty() ? null : all.get(all.size() - 1);
+        if (last != null && last.lasts()) {
+            return this;
+        }
+        List<Span> spans = new ArrayList<>(all);
+        spans.add(new Span(Kind.GAP, last == null ? 0 : last.until(), 0, 0));
+        return new TableBreaks(spans);
     }
 
     /**

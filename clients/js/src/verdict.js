@@ -3,6 +3,7 @@ const SENTENCES = {
   absent: "That the key is absent is the server's word.",
   complete: "That no row is missing is the server's word.",
   gaps: "The condition could not compare some values, so records may be missing.",
+  author: "That no principal has this name is the server's word. Give an id, or /NAME for an end user.",
   erasures: "That no further value was erased is the server's word.",
   expiry: "The time of the block, which decides what had expired, is the server's word.",
   withheld: "The server withholds a value, and proves no erasure.",

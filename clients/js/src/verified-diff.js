@@ -68,11 +68,7 @@ function isLeftOut(author, wanted) {
  * @returns {AsyncGenerator<RecordChange, void>}
  */
 export async function* verifiedDiff(reads, proved, options, paging) {
-  const { table = "default", kinds = [], author = "" } = options;
-  // Only an unsigned answer could tell whether a bare name is a principal's. If it lied, an empty list would clear that person.
-  if (proved && !/^([0-9a-f]{16})?(\/|$)/.test(author)) {
-    throw new TypeError(`the name of an author is not proved: give the principal's id, or /${author} for an end user`);
-  }
+  const { table = "default", kinds = [] } = options;
   if (!kinds.every((kind) => KINDS.includes(kind))) {
     throw new TypeError(`a kind is one of ${KINDS.join(", ")}, but the kinds are ${kinds.join(", ")}`);
   }
@@ -222,7 +218,7 @@ class VerifiedDiff {
     this.#isProved = true;
     this.#prover.verdict.unproved.add("erasures");
     if (this.#options.author) {
-      await this.#hints().next(); // Only so that the server can refuse a mistyped id.
+      await this.#hints().next(); // Only to refuse a name.
     }
     const erased = new Set();
     const unfiltered = { author: undefined, where: undefined, changedField: undefined };
@@ -314,6 +310,9 @@ class VerifiedDiff {
     const matches = ({ value, state }) => (value ? this.#matcher?.matches(new Row(value)) : state === "withheld");
     const isWanted = author === undefined ? () => true : await authorFilter(author);
     const others = record.events.filter((event) => !isWanted(event.author));
+    if (this.#isProved && author && others.some((event) => mayBeNamed(event.author, author))) {
+      this.#prover.verdict.unproved.add("author");
+    }
     const hasLeftOut = author && others.some((event) => isLeftOut(event.author, author) && isKept(event));
     if (hasLeftOut && (!this.#matcher || record.values.some(matches))) {
       throw leftOutError();
@@ -329,6 +328,16 @@ class VerifiedDiff {
     }
     return !this.#matcher || record.values.some(matches) ? record.change(key) : undefined;
   }
+}
+
+/**
+ * Whether a wanted text may have the name of an author's principal. Only an unsigned answer could rule that out.
+ *
+ * @param {string} author
+ * @param {string} wanted
+ */
+function mayBeNamed(author, wanted) {
+  return /^[0-9a-f]{16}$/.test(parseAuthor(author).principal) && !/^([0-9a-f]{16})?(\/|$)/.test(wanted);
 }
 
 /** @param {AsyncIterable<Entry>} entries */

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { setTimeout } from "node:timers/promises";
 import { BlockDb, type DiffOptions, fieldChanges, UnprovedError, Verdict } from "blockdb";
-import { api, cluster, single } from "./servers.js";
+import { api, cluster, fork, single } from "./servers.js";
 import { all, Front, keysOf, problem } from "./support.js";
 
 /** Everything that a plain and a verified call must agree on. */
@@ -126,12 +126,12 @@ describe("diff", { timeout: 240_000, concurrency: true }, () => {
     const silent = await Front.start(context, url);
     silent.alter("/diff", (body) => JSON.stringify({ ...JSON.parse(body), warnings: [] }));
     for (const db of [new BlockDb(url, { keys }), new BlockDb(silent.url, { keys, proved: true })]) {
-      for (const author of ["/ann", "/ann#T-2"]) {
+      for (const author of ["ann", "/ann#T-2"]) {
         await assert.rejects(all(db.diff({ table, author, pageSize: 1 })), { code: "EntriesLeftOut" });
       }
-      assert.equal((await all(db.diff({ table, author: "/several users" }))).length, 1);
+      assert.equal((await all(db.diff({ table, author: "several users" }))).length, 1);
       assert.deepEqual(await all(db.diff({ table, author: "/ann#T-3" })), []);
-      assert.deepEqual(await all(db.diff({ table, author: "/ann", kinds: ["deleted"] })), []);
+      assert.deepEqual(await all(db.diff({ table, author: "ann", kinds: ["deleted"] })), []);
     }
     await plain.put("4", "v", { table, onBehalfOf: "cy", reference: "overrules another user | also T-3" });
     await plain.put("5", "v", { table, onBehalfOf: "ann", reference: "T-3" });
@@ -139,14 +139,26 @@ describe("diff", { timeout: 240_000, concurrency: true }, () => {
     await assert.rejects(all(proved.diff({ table, author: "/ann#T-3" })), { code: "EntriesLeftOut" });
   });
 
-  test("a proved list takes no bare name, and each list passes on the breaks", async (context) => {
+  test("a proved list leaves a bare name open if it passes over a principal", async () => {
+    const { url, token } = await fork;
+    const keys = await api(url, "ledger/keys", undefined, `Bearer ${token}`);
+    const [db, table] = [new BlockDb(url, { keys, token, proved: true }), "named"];
+    await db.createTable(table, { policy: "versioned", proved: true });
+    await db.put("a", "v", { table, onBehalfOf: "ann" });
+    for (const [author, expected] of Object.entries({ ann: [1, false], jonas: [0, true], "/jonas": [0, false] })) {
+      const verdict = new Verdict();
+      const { length } = await all(db.diff({ table, author, verdict }));
+      assert.deepEqual([length, verdict.unproved.has("author")], expected, author);
+    }
+  });
+
+  test("each list passes on the breaks", async (context) => {
     const { url, keys } = await single;
     const [plain, table] = [new BlockDb(url), "warned"];
     await plain.createTable(table, { policy: "versioned", proved: true });
     await plain.put("a", "v", { table });
     const front = await Front.start(context, url);
     const [verified, proved] = [false, true].map((proved) => new BlockDb(front.url, { keys, proved }));
-    await assert.rejects(all(proved.diff({ table, author: "jonas" })), /give the principal's id, or \/jonas/);
     for (const [route, list] of [
       ["/diff", verified.diff({ table })],
       ["/diff", proved.diff({ table })],

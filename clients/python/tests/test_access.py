@@ -26,6 +26,16 @@ def test_a_password_and_a_token(copy: Server, keys: str, name: str) -> None:
         nobody.get("k")
 
 
+def test_a_bare_name_is_open_if_a_proved_diff_passes_over_a_principal(copy: Server, keys: str, name: str) -> None:
+    with Client(copy.url, keys=keys, tls=copy.tls, auth=ADMIN, proved=True) as db:
+        db.create_table(name, policy="versioned", proved=True)
+        db.put("a", "v", table=name, on_behalf_of="ann")
+        for author, expected in {"ann": (1, False), "jonas": (0, True), "/jonas": (0, False)}.items():
+            verdict = blockdb.Verdict()
+            rows = list(db.diff(table=name, author=author, verdict=verdict))
+            assert (len(rows), "author" in verdict.unproved) == expected, author
+
+
 def test_wrong_certificates_fail_at_once(copy: Server, server: Server, certificates: Path, clock: Clock) -> None:
     for url, tls, message in (
         (copy.url, ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT), "certificate verify failed"),

@@ -105,14 +105,12 @@ def test_no_list_clears_one_of_several_users(proxy: Proxy, keys: str, db: blockd
     proxy.rules["/diff"] = lambda asked: Reply(body=proxy.pass_on(asked).body.replace(b'"warnings"', b'"hidden"'))
     with blockdb.Client(proxy.url, keys=keys, proved=True) as proved:
         for client in (db, proved):
-            for author in ("/ann", "/ann#T-2"):
+            for author in ("ann", "/ann#T-2"):
                 with pytest.raises(ValueError, match="several users"):
                     list(client.diff(table=name, author=author, page_size=1))
-            assert len(list(client.diff(table=name, author="/several users"))) == 1
+            assert len(list(client.diff(table=name, author="several users"))) == 1
             assert not list(client.diff(table=name, author="/ann#T-3"))
-            assert not list(client.diff(table=name, author="/ann", kinds=["deleted"]))
-        with pytest.raises(ValueError, match="give the principal's id, or /jonas"):
-            list(proved.diff(table=name, author="jonas"))
+            assert not list(client.diff(table=name, author="ann", kinds=["deleted"]))
     db.put("4", "v", table=name, on_behalf_of="cy", reference="overrules another user | also T-3")
     db.put("5", "v", table=name, on_behalf_of="ann", reference="T-3")
     with blockdb.Client(proxy.url, keys=keys, proved=True) as proved, pytest.raises(ValueError, match="overruled"):

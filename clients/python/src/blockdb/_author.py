@@ -56,11 +56,10 @@ class Author:
         return is_same_user and asked.reference in references
 
 
-def refuse_bare_name(wanted: str) -> None:
-    """Only an unsigned answer could tell whether it is a principal's. If that lied, an empty list would clear them."""
-    principal = wanted.partition("/")[0]
-    if principal and not _ID.fullmatch(principal):
-        raise ValueError(f"the name of an author is not proved: give the principal's id, or /{wanted} for an end user")
+def may_be_named(author: Author, wanted: str) -> bool:
+    """Whether a search misses an author whose principal it may name. Only an unsigned answer could rule that out."""
+    name = wanted.partition("/")[0]
+    return bool(name and not _ID.fullmatch(name) and _ID.fullmatch(author.principal)) and not author.matches(wanted)
 
 
 def is_left_out(author: Author, wanted: str) -> bool:

@@ -10,7 +10,7 @@ from typing import Literal, TypeVar
 from ._activity import ActivityEntry, read_activity
 from ._administration import Administration
 from ._arguments import checked
-from ._author import Author, refuse_bare_name
+from ._author import Author
 from ._checkpoints import FileStore, MemoryStore
 from ._connection import Pool, Server
 from ._diff import ChangeKind, DiffQuery, DiffTotals, RecordChange
@@ -481,7 +481,6 @@ class Client(Administration):
                 return VerifiedDiff(prover, query, paging, proved=False, on_gaps=on_gaps).listed()
             if where:
                 raise unprovable("conditions", "test the values yourself, or pass verify=False")
-            refuse_bare_name(author or "")
             self._proved.locate_transactions()
             return VerifiedDiff(prover, query, paging, proved=True).complete(self._proved)
 

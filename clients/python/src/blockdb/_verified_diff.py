@@ -5,7 +5,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from datetime import datetime
 
-from ._author import Author, is_left_out
+from ._author import Author, is_left_out, may_be_named
 from ._changed_field import ChangedField
 from ._diff import ChangeEvent, ChangeKind, DiffQuery, RecordChange
 from ._listing import Paging, Range
@@ -109,7 +109,7 @@ class VerifiedDiff:
         prover, query, end = self._prover, self._query, Asked(tuple(self._end.heights.values()))
         prover.verdict.unproved.add("erasures")
         if query.author:
-            next(self._hints(query), None)  # Only so that the server can refuse a mistyped id.
+            next(self._hints(query), None)  # Only to refuse a name.
         erased = {hint.key for hint in self._hints(replace(query, kinds=("erased",), author=None, changed_field=None))}
         for newest in proved.scan(prover, query.keys, end, query.page_size, with_absent=True):
             self._note_expiry(newest)
@@ -129,6 +129,10 @@ class VerifiedDiff:
         if entry.expires_at and self._is_time_claimed:
             leave_time_open(self._prover, self._proved, "expiry")
 
+    def _note_author(self, entry: Entry) -> None:
+        if self._proved and may_be_named(Author.parse(entry.author or ""), self._query.author or ""):
+            self._prover.verdict.unproved.add("author")
+
     def _derive(self, key: bytes, sequences: Iterable[int | None]) -> RecordChange | None:
         """What the receipts of some revisions show; None if that is no change that was asked for."""
         record = _Timeline(self._query, self._field)
@@ -143,9 +147,11 @@ class VerifiedDiff:
                 record.begin(entry, self._start_time)
             else:
                 record.write(entry)
+                self._note_author(entry)
             erasure = self._prover.erasure(entry) if entry.state == "erased" else None
             if erasure and self._end.includes(erasure) and not self._is_before(erasure):
                 record.note("erased", entry, erasure.timestamp, erasure.author)
+                self._note_author(erasure)
         record.expire(self._end_time)
         return record.change(key)
 

@@ -123,10 +123,9 @@ class DiffCommandTest {
                     changed 2025-04-02T10:00:00Z by eve, entry 11",2
                     """,
                     run(diff + "--to 2025-04-30 --where n>5 --keys-only -o csv").out());
-            boolean takesNames = !mode.contains("proved");
             assertEquals(
-                    takesNames ? "2 changed, 1 deleted\nsum(n): 3 before, 102 after, difference 99\n" : "",
-                    run(takesNames ? 0 : 2, diff + "--author bob --sum n").out());
+                    "2 changed, 1 deleted\nsum(n): 3 before, 102 after, difference 99\n",
+                    run(diff + "--author bob --sum n").out());
             assertEquals(
                     "1 added\n",
                     run("diff -t books --from 2001-01-01 --prefix s --count" + mode)
@@ -156,7 +155,7 @@ class DiffCommandTest {
     @Test
     void aMisspeltNameIsNotTakenForNoChanges() {
         run("auth add-principal root --role admin");
-        for (String mode : List.of("", " --verified")) {
+        for (String mode : List.of("", " --verified", " --proved")) {
             String diff = "diff -t books --count" + mode + " --author ";
             assertEquals("2 added, 1 deleted\n", run(diff + "bob").out());
             String said = run(diff + "Root").err();
@@ -165,8 +164,8 @@ class DiffCommandTest {
                             mode.isEmpty() ? "'Root' (no principal has this name)" : "'Root' (not by a principal"),
                     said);
         }
-        assertTrue(run("diff -t books --verified --author eve").err().contains("end user 'eve' (not by a principal"));
-        assertTrue(run(2, "diff -t books --proved --author eve").err().contains("or '/eve' for an end user"));
+        assertTrue(run("diff -t books --proved --author eve").err().contains("✓"), "no principal has written");
+        assertTrue(run("diff -t books --proved --author eve").err().contains("end user 'eve' (not by a principal"));
         for (String mode : List.of("", " --count", " --verified", " --proved")) {
             CliHarness.Result misspelt = run(3, "diff -t boks" + mode);
             assertEquals("", misspelt.out());

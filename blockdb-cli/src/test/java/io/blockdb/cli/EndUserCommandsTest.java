@@ -90,6 +90,14 @@ class EndUserCommandsTest {
             for (String name : List.of("shop", "shop/ann")) {
                 assertTrue(run("diff -t t --proved --author " + name).err().contains("has the id " + id), name);
             }
+            // To the client, this looks like the name of a principal that a proxy hides.
+            CliHarness.Result named = run("diff -t t --proved -o jsonl --author jonas");
+            assertEquals(0, named.exit(), named.err());
+            assertEquals("{\"unproved\":[\"author\"]}\n", named.out());
+            assertTrue(named.err().startsWith("The list may lack changes"), named.err());
+            for (String certain : List.of("/jonas", id, "ann --prefix k")) {
+                assertTrue(run("diff -t t --proved --author " + certain).err().contains("✓"), certain);
+            }
         }
     }
 
@@ -137,11 +145,9 @@ class EndUserCommandsTest {
         }
         assertTrue(done("check " + temp.resolve("receipt") + vkey).contains("ann, through " + unnamed));
         for (String mode : List.of("", " --verified", " --proved")) {
-            String bobs = done("diff -t t --author " + (mode.contains("proved") ? "/bob" : "bob") + mode);
+            String bobs = done("diff -t t --author bob" + mode);
             assertTrue(bobs.contains("by bob, through"), bobs);
-            assertEquals(
-                    "1 erased\n",
-                    done("diff -t t --count --author " + (mode.contains("proved") ? "/bob" : "bob") + mode));
+            assertEquals("1 erased\n", done("diff -t t --count --author bob" + mode));
         }
     }
 }

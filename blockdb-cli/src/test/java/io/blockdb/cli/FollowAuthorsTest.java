@@ -93,9 +93,9 @@ class FollowAuthorsTest extends FollowFixture {
 
         commit(ANN + "INSERT INTO t VALUES (0, 'own')");
         for (String command : List.of("diff --verified", "diff --proved")) {
-            says(2, WARNING, search(command, "/ann"));
-            says(0, "own", search(command + " --prefix 0", "/ann"));
-            says(0, "a!", search(command, "/several users"));
+            says(2, WARNING, search(command, "ann"));
+            says(0, "own", search(command + " --prefix 0", "ann"));
+            says(0, "a!", search(command, "several users"));
         }
         for (String question : List.of("diff", "log")) {
             String command = "evidence --question " + question + " --output " + temp.resolve(question);
@@ -316,7 +316,7 @@ class FollowAuthorsTest extends FollowFixture {
         commit(say("{\"user\":\"" + guest + "\"}") + update(1));
         cli.set("HOME", temp.toString());
         for (String command : List.of("log", "diff", "diff --verified", "diff --proved")) {
-            says(0, "a!", search(command, command.contains("proved") ? "/" + guest : guest));
+            says(0, "a!", search(command, guest));
         }
         for (String question : List.of("diff", "log")) {
             String file = temp.resolve(question + ".html").toString();

@@ -48,7 +48,9 @@ public record Verdict(List<VerifierKey> keys, Map<LedgerId, Long> heights, Set<C
         /** A transaction has put and then deleted a key, which has no entry, and no proof of state shows it absent. */
         DELETES("Not proved: a delete that has no entry. That its key was absent is the server's word."),
         /** The server does not show the entry before a batch, as it may not to a caller who cannot read that. */
-        OTHER_WRITES("Not proved: that the batch has no other writes.");
+        OTHER_WRITES("Not proved: that the batch has no other writes."),
+        /** A proved diff was asked for a name. It has passed over changes of a principal, whose name no receipt has. */
+        AUTHOR("Not proved: that no principal has this name. Give the principal's id, or /NAME for an end user.");
 
         private final String sentence;
 

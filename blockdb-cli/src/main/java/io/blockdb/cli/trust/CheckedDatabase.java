@@ -52,7 +52,7 @@ import org.jspecify.annotations.Nullable;
 final class CheckedDatabase {
     /** With these, a result is open. The others follow from the question, or a row's state shows them. */
     private static final Set<Caveat> UNCHECKED =
-            Set.of(Caveat.TIME, Caveat.EXPIRY, Caveat.GAPS, Caveat.DELETES, Caveat.OTHER_WRITES);
+            Set.of(Caveat.TIME, Caveat.EXPIRY, Caveat.GAPS, Caveat.DELETES, Caveat.OTHER_WRITES, Caveat.AUTHOR);
 
     private final ErrorOutput messages;
     private final LedgerTrustStore memory;

@@ -106,14 +106,20 @@ public final class CheckedDiff {
         String by = query.authors().isEmpty() ? "" : by(query.authors().get(0));
         String what = " of table " + Text.printable(query.table() + by) + ", as it is "
                 + StateRows.when(List.copyOf(verdict.heights().values()), -1);
-        String why = verdict.unproved().contains(Verdict.Caveat.GAPS)
-                ? "--where could not compare all values"
-                : proved ? "no proof shows that all erasures are listed" : "the time of a block is not proved";
         String sentence = (proved ? "These are all such changes" : "Receipts verify these changes") + what;
         String inPart = session.out().unproved().equals(List.of("sums"))
                 ? "The sums lack unreadable values" + what
-                : "The list may lack changes" + what + ": " + why;
+                : "The list may lack changes" + what + ": " + why(verdict);
         CheckedDatabase.print(session, sentence, inPart, verdict);
+    }
+
+    private String why(Verdict verdict) {
+        if (verdict.unproved().contains(Verdict.Caveat.GAPS)) {
+            return "--where could not compare all values";
+        } else if (verdict.unproved().contains(Verdict.Caveat.AUTHOR)) {
+            return "principals have made other changes, and their names are not proved";
+        }
+        return proved ? "no proof shows that all erasures are listed" : "the time of a block is not proved";
     }
 
     /** Says how an author was understood. Receipts have no names, so a name never finds a principal. */

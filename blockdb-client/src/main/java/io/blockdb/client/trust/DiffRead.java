@@ -63,6 +63,9 @@ public final class DiffRead {
     /** Whether one of the two times is the source's word. */
     private boolean timeClaimed;
 
+    /** Whether a principal has written an entry of the period that matches none of the query's authors. */
+    private boolean passedOverPrincipal;
+
     /**
      * Finds and checks the two moments.
      *
@@ -232,7 +235,9 @@ public final class DiffRead {
     public Verdict proved(Consumer<RecordChange> changes) {
         findings.leavesOpen(Caveat.ERASURES);
         findings.demandTimes();
-        query.authors().forEach(this::requireNoName);
+        if (!query.authors().isEmpty()) {
+            hints(query, hint -> {}); // Only to refuse a name or left-out entries.
+        }
         Set<byte[]> erased = new TreeSet<>(Arrays::compareUnsigned);
         hints(
                 DiffQuery.of(query.table()).range(query.range()).only(RecordChange.Kind.ERASED),
@@ -248,17 +253,23 @@ public final class DiffRead {
             }
         });
         gaps = conditions.gaps();
+        if (passedOverPrincipal && query.authors().stream().anyMatch(DiffRead::mayNamePrincipal)) {
+            findings.leavesOpen(Caveat.AUTHOR);
+        }
         return verdict();
     }
 
-    /** Only the source could say whether a text is the name of a principal, and nobody signs that answer. */
-    private void requireNoName(String author) {
-        String principal = author.split("/", 2)[0];
-        if (!principal.isEmpty() && !Principal.isId(principal)) {
-            hints(query, hint -> {}); // Its refusal can tell the id.
-            throw new IllegalArgumentException(
-                    "the name of an author is not proved: give the id of the principal, or '/" + author
-                            + "' for an end user. For any other author, ask without this filter");
+    /** Only the source could say whether such a text is the name of a principal, and nobody signs that answer. */
+    private static boolean mayNamePrincipal(String wanted) {
+        String principal = wanted.split("/", 2)[0];
+        return !principal.isEmpty() && !Principal.isId(principal);
+    }
+
+    private void noteAuthor(@Nullable ProvedEntry entry) {
+        if (entry != null && to.includes(entry) && !isBefore(entry)) {
+            Author author = Author.parse(entry.author());
+            passedOverPrincipal |= Principal.isId(author.principal())
+                    && query.authors().stream().noneMatch(author::matches);
         }
     }
 
@@ -295,6 +306,8 @@ public final class DiffRead {
                 ReceiptRevision revision = revision(key, sequence);
                 ProvedEntry erasure = revision.erasure;
                 if (to.includes(revision.entry)) {
+                    noteAuthor(revision.entry);
+                    noteAuthor(erasure);
                     change.add(
                             revision,
                             !isBefore(revision.entry),

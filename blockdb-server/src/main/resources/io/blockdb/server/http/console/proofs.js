@@ -243,6 +243,9 @@ export function completenessOf({ problem }, verdict, { checked, advice }) {
   if (unproved.has("complete") || heights.size === 0) {
     return { state: "partly", label: "Verified one by one", open: [...open, advice].filter(Boolean) };
   }
+  if (unproved.has("author")) {
+    return { state: "partly", label: "The name is not proved", open };
+  }
   const blocks = [...heights.values()].map(digits).join(", ");
   const state =
     heights.size > 1

@@ -1,9 +1,9 @@
 import { compare, toBase64, toKey } from "./codec.js";
-import { UnprovedError } from "./errors.js";
+import { BlockDbError, isMissingRoute, UnprovedError } from "./errors.js";
 import { keyRoute } from "./http.js";
 import { caughtUp, proving } from "./ledger.js";
 import { expiryTime, parseAt, proveMoment } from "./moment.js";
-import { presentOf, rangeOf } from "./reads.js";
+import { notesIn, presentOf, rangeOf, textOf } from "./reads.js";
 import { factsOf, Prover } from "./receipts.js";
 import { checkPage, checkState, isAbout, isAboutOneKey, isPresent, parsePage, positionsOf } from "./verifier/state.js";
 
@@ -135,6 +135,7 @@ export class ProvedReads {
    */
   async *history(key, options, paging) {
     paging?.requireWhole("a proved history");
+    paging?.note({ breaks: await this.#breaks(toKey(key), options) });
     const held = [];
     const prover = new Prover(this.#trust, options);
     for await (const revision of this.#revisions(prover, { ...options, kind: "history", key: toKey(key) })) {
@@ -146,6 +147,24 @@ export class ProvedReads {
       }
     }
     yield* held.reverse();
+  }
+
+  /**
+   * A proof has no breaks, so they need a request. Its failure becomes a warning, and does not cost the history.
+   *
+   * @param {Uint8Array} key
+   * @param {HistoryOptions} options
+   */
+  async #breaks(key, { table = "default", at, signal }) {
+    const query = { table, encoding: "base64", key: toBase64(key), to: textOf(at) };
+    try {
+      return (await this.#trust.http.json({ path: "breaks", query, signal }, notesIn)).breaks;
+    } catch (error) {
+      if (!(error instanceof BlockDbError)) {
+        throw error;
+      }
+      return isMissingRoute(error) ? [] : [`Changes may be missing: the breaks cannot be read (${error.message}).`];
+    }
   }
 
   /**

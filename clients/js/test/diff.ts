@@ -163,10 +163,17 @@ describe("diff", { timeout: 240_000, concurrency: true }, () => {
       ["/diff", verified.diff({ table })],
       ["/diff", proved.diff({ table })],
       ["/history", verified.history("a", { table })],
+      ["/breaks", proved.history("a", { table })],
     ] as const) {
       front.alter(route, (body) => JSON.stringify({ ...JSON.parse(body), breaks: ["A break."] }));
       await list.next();
       assert.deepEqual(list.breaks, ["A break."]);
+    }
+    for (const [reason, warnings] of Object.entries({ NO_SUCH_PATH: 0, OTHER: 1 })) {
+      const refusing = await Front.start(context, url);
+      refusing.on("/breaks", async () => problem(404, "NotFound", { reason }));
+      const list = new BlockDb(refusing.url, { keys, proved: true }).history("a", { table });
+      assert.deepEqual([(await all(list)).length, list.breaks.length], [1, warnings]);
     }
   });
 

@@ -120,10 +120,15 @@ def test_no_list_clears_one_of_several_users(proxy: Proxy, keys: str, db: blockd
 def test_verified_lists_pass_on_breaks(proxy: Proxy, keys: str, db: blockdb.Client, name: str) -> None:
     db.create_table(name, policy="versioned", proved=True)
     db.put("a", "v", table=name)
-    proxy.rules["/diff"] = proxy.rules["/v1/history"] = lambda asked: Reply(
+    proxy.rules["/diff"] = proxy.rules["/v1/history"] = proxy.rules["/breaks"] = lambda asked: Reply(
         body=json.dumps(json.loads(proxy.pass_on(asked).body) | {"breaks": ["A break."]}).encode()
     )
     with blockdb.Client(proxy.url, keys=keys) as verified, blockdb.Client(proxy.url, keys=keys, proved=True) as proved:
-        for listing in (verified.diff(table=name), proved.diff(table=name), verified.history("a", table=name)):
+        histories = [client.history("a", table=name) for client in (verified, proved)]
+        for listing in (verified.diff(table=name), proved.diff(table=name), *histories):
             assert len(list(listing)) == 1
             assert listing.breaks == ("A break.",)
+        proxy.rules["/breaks"] = lambda _: Reply(body=b"no JSON")
+        history = proved.history("a", table=name)
+        assert len(list(history)) == 1
+        assert "cannot be read" in history.breaks[0]

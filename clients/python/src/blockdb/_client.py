@@ -412,6 +412,7 @@ class Client(Administration):
         def read(paging: Paging) -> Iterator[Entry]:
             if prover and self._proved:
                 paging.require_whole("a proved history")
+                paging.breaks = self._plain.breaks(table, raw, asked)
                 revisions = self._proved.history(prover, table, raw, asked, page_size)
                 return reversed(list(revisions)) if reverse else revisions
             if prover:

@@ -8,8 +8,8 @@ from ._model import Entry, Gap, OnGaps, Verdict, read_breaks, read_entry, read_f
 from ._moment import Asked, Moment
 from ._prover import Prover, as_answer, exists, in_order, unproved
 from ._transport import Transport
-from ._wire import Fields, Request, about_key, unless_absent
-from .errors import ErasedError, MalformedAnswerError, UnprovedError
+from ._wire import Fields, Request, about_key, encoded, lacks_route, unless_absent
+from .errors import ErasedError, Error, MalformedAnswerError, RefusedError, UnprovedError
 
 T = TypeVar("T")
 
@@ -58,6 +58,16 @@ class PlainReads:
 
     def select(self, route: str, wanted: Range, at: dict[str, object], query: dict[str, object]) -> Iterator[Entry]:
         return self.pages(route, wanted.parameters() | query, at, lambda page: wanted.read_page(page)[0])
+
+    def breaks(self, table: str, key: bytes, end: Asked) -> tuple[str, ...]:
+        """For a proved history, whose proof has none. A failure becomes a warning, and does not cost the history."""
+        request = Request("breaks", {"table": table, "encoding": "base64", "key": encoded(key), "to": end.parameter})
+        try:
+            return self._transport.call(request, read_breaks)
+        except Error as error:
+            if isinstance(error, RefusedError) and lacks_route(error):
+                return ()
+            return (f"Changes may be missing: the breaks cannot be read ({error}).",)
 
     def history(self, table: str, key: bytes, page_size: int | None, reverse: bool = False) -> Iterator[Entry]:
         def read(page: Fields) -> EntriesAndCursor:

@@ -153,6 +153,15 @@ class DiffCommandTest {
     }
 
     @Test
+    void aProvedListWithoutAWarningDoesNotClaimThatThereWasNoBreak() {
+        run("put listed 1 -t books");
+        for (String command : List.of("diff", "history listed")) {
+            String said = run(command + " -t books --proved").err();
+            assertTrue(said.contains("Not proved: that every change has reached the ledger"), said);
+        }
+    }
+
+    @Test
     void aMisspeltNameIsNotTakenForNoChanges() {
         run("auth add-principal root --role admin");
         for (String mode : List.of("", " --verified", " --proved")) {

@@ -9,6 +9,7 @@ import io.blockdb.db.Revision;
 import io.blockdb.db.Snapshot;
 import io.blockdb.db.Transactions;
 import io.blockdb.db.WriteBatch;
+import io.blockdb.service.BreakWarnings;
 import java.io.IOException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
@@ -72,6 +73,7 @@ record Face(String name, Map<String, String> calls, Set<String> needRows) {
                         Snapshot.class,
                         WriteBatch.class,
                         Transactions.class,
+                        BreakWarnings.class,
                         Revision.class,
                         JsonObjects.class),
                 java("Java", BlockDbClient.class, Admin.class, Row.class, JsonObjects.class),

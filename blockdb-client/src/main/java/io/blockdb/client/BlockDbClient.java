@@ -467,6 +467,20 @@ public final class BlockDbClient implements AutoCloseable {
         return runner.call(DiffCalls.activity(request, to.point(), false)).toActivity();
     }
 
+    /**
+     * A sentence for each time of a period in which changes, or their authors, may not have reached the ledger. Show them beside a
+     * diff, an activity or a history. They are not signed, and a server of release 0.4.0 knows none.
+     *
+     * @param table null for all that the caller may see
+     * @param from null if the period has no start
+     */
+    public List<String> breaks(@Nullable String table, @Nullable AsOf from, AsOf to) {
+        TableName name = table == null ? null : TableName.of(table);
+        return runner.call(DiffCalls.breaks(name, from == null ? null : from.point(), to.point())
+                        .orEmptyIf(ApiProblem::isUnknownRoute))
+                .orElse(List.of());
+    }
+
     // ---- Finding by content
 
     /** The entries that a search finds, as of one moment. Pages are fetched as in {@link #scan}. */

@@ -157,6 +157,17 @@ class OwnHistoryTest {
     }
 
     @Test
+    void aProgramLearnsTheBreaksOfAPeriod() {
+        assertEquals(List.of(), client.breaks("invoices", null, AsOf.NOW));
+        client.createTable(new Table("blockdb_outbox", Table.Policy.WRITE_ONCE, false));
+        client.put(Key.of("blockdb_outbox", "table/invoices/1"), "{\"micros\":1}");
+        assertEquals(
+                List.of("Changes may be missing: nothing records how far the source was read."),
+                client.breaks("invoices", AsOf.height(1), AsOf.NOW));
+        assertEquals(1, client.breaks(null, null, AsOf.NOW).size());
+    }
+
+    @Test
     void singleWritesNameTheirEndUser() {
         client.put(INVOICE, "1", ANN);
         client.delete(INVOICE, ANN);

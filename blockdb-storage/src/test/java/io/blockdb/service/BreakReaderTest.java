@@ -13,6 +13,7 @@ import io.blockdb.service.Recording.Source;
 import io.blockdb.service.Recording.Span;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -85,6 +86,15 @@ final class BreakReaderTest {
         assertEquals(List.of(), since(20));
         assertEquals(List.of(Kind.RESTORED), between(60, ReadPoint.NOW.time(ago(29))));
         assertEquals(List.of(), between(60, ReadPoint.NOW.time(ago(30))));
+    }
+
+    @Test
+    void aProgramThatEmbedsTheDatabaseGetsTheWarnings() throws IOException {
+        Span gap = new Span(Kind.GAP, ago(30), ago(20), 0);
+        follow(0, gap);
+        assertEquals(List.of(gap.sentence()), BreakWarnings.between(db, BILLS, null, null));
+        assertEquals(List.of(gap.sentence(" in " + BILLS)), BreakWarnings.between(db, null, null, null));
+        assertEquals(List.of(), BreakWarnings.between(db, BILLS, Instant.ofEpochMilli(ago(19) / 1000), null));
     }
 
     @Test

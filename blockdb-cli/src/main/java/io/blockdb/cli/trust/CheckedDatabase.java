@@ -54,6 +54,10 @@ final class CheckedDatabase {
     private static final Set<Caveat> UNCHECKED =
             Set.of(Caveat.TIME, Caveat.EXPIRY, Caveat.GAPS, Caveat.DELETES, Caveat.OTHER_WRITES, Caveat.AUTHOR);
 
+    /** Follows each proved list of changes, so that a proxy gains nothing by dropping the warnings of breaks. */
+    static final String BREAKS_UNPROVED =
+            "  Not proved: that every change has reached the ledger. Only 'evidence' has the breaks under a signature.";
+
     private final ErrorOutput messages;
     private final LedgerTrustStore memory;
     private final @Nullable String address;

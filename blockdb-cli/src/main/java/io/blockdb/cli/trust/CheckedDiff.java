@@ -106,11 +106,14 @@ public final class CheckedDiff {
         String by = query.authors().isEmpty() ? "" : by(query.authors().get(0));
         String what = " of table " + Text.printable(query.table() + by) + ", as it is "
                 + StateRows.when(List.copyOf(verdict.heights().values()), -1);
-        String sentence = (proved ? "These are all such changes" : "Receipts verify these changes") + what;
+        String sentence = (proved ? "These are all such recorded changes" : "Receipts verify these changes") + what;
         String inPart = session.out().unproved().equals(List.of("sums"))
                 ? "The sums lack unreadable values" + what
                 : "The list may lack changes" + what + ": " + why(verdict);
         CheckedDatabase.print(session, sentence, inPart, verdict);
+        if (proved) {
+            session.messages().line(CheckedDatabase.BREAKS_UNPROVED);
+        }
     }
 
     private String why(Verdict verdict) {

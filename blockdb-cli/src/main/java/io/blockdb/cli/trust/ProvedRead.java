@@ -178,5 +178,8 @@ public final class ProvedRead {
         String when = StateRows.when(List.copyOf(found.heights().values()), shard);
         String sentence = proved ? rows.sentence(when) : rows.verifiedSentence(when);
         CheckedDatabase.print(session, sentence, "Open: a part of the answer " + when + " is not proved", found);
+        if (proved && question.kind() == StateQuestion.Kind.HISTORY) {
+            session.messages().line(CheckedDatabase.BREAKS_UNPROVED);
+        }
     }
 }

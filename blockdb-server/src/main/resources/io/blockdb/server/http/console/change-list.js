@@ -165,6 +165,7 @@ export class ChangeList {
     });
     if (whole.state === "proved") {
       whole.label = "No write is missing" + (this.more ? " so far" : "");
+      whole.open?.push("Whether every change has reached the ledger. Only saved evidence has the breaks signed.");
     } else if (this.rows.length === 0 && this.#verdict.unproved.has("complete")) {
       Object.assign(whole, { state: "unchecked", label: "The server’s word" });
     }

@@ -124,10 +124,10 @@ def test_verified_lists_pass_on_breaks(proxy: Proxy, keys: str, db: blockdb.Clie
         body=json.dumps(json.loads(proxy.pass_on(asked).body) | {"breaks": ["A break."]}).encode()
     )
     with blockdb.Client(proxy.url, keys=keys) as verified, blockdb.Client(proxy.url, keys=keys, proved=True) as proved:
-        histories = [client.history("a", table=name) for client in (verified, proved)]
-        for listing in (verified.diff(table=name), proved.diff(table=name), *histories):
-            assert len(list(listing)) == 1
-            assert listing.breaks == ("A break.",)
+        for client in (verified, proved):
+            diff, history = client.diff(table=name), client.history("a", table=name)
+            assert len(list(diff)) == len(list(history)) == 1
+            assert diff.breaks == history.breaks == ("A break.",)
         proxy.rules["/breaks"] = lambda _: Reply(body=b"no JSON")
         history = proved.history("a", table=name)
         assert len(list(history)) == 1

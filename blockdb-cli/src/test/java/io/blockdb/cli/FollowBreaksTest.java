@@ -78,7 +78,7 @@ final class FollowBreaksTest extends FollowFixture {
         assertWarned("");
         cli.run("delete", "1", "-t", "public.t").done();
         Instant differing = Instant.now();
-        sync("t");
+        says(0, "Recorded", follow("--once"));
         says(0, "repaired 1 row", follow("--once --repair"));
         assertWarned(" --to " + differing, GAP);
         assertWarned(" --from " + Instant.now());

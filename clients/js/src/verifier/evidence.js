@@ -298,7 +298,7 @@ async function checkPart(lines, signers, threshold) {
   const sealedBy = keyText(sealer);
   return {
     ...part,
-    ...{ signed, end, recording, revisions, names, answer, coverage, shown, anchors },
+    ...{ signed, end, layout: period?.layout, recording, revisions, names, answer, coverage, shown, anchors },
     ...{ complete: coverage.proves !== "nothing", sealer, sealedBy, fingerprint: await fingerprintOf(sealedBy) },
   };
 }
@@ -330,7 +330,7 @@ export async function checkEvidenceData(data, signers, threshold, kept = { check
   for (const text of data.split(/(?<=\n)(?=\{"evidence":)/)) {
     parts.push(await checkPart(text.replace(/\n$/, "").split("\n"), watched, threshold));
   }
-  const [{ table, question, answer, recording, oneKey, key, shards, values, made, page }] = parts;
+  const [{ table, question, layout, recording, oneKey, key, shards, values, made, page }] = parts;
   const needed = oneKey ? 1 : shards;
   must(parts.length === needed, `the file has the records of ${parts.length} ledgers, not ${needed}`);
   must(
@@ -340,7 +340,7 @@ export async function checkEvidenceData(data, signers, threshold, kept = { check
           part.table === table &&
           JSON.stringify(part.question) === JSON.stringify(question) &&
           JSON.stringify(part.recording) === JSON.stringify(recording) &&
-          part.answer?.layout === answer?.layout &&
+          part.layout === layout &&
           part.oneKey === oneKey &&
           equal(part.key, key) &&
           part.shards === shards &&

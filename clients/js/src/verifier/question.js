@@ -35,7 +35,7 @@ export const KINDS = ["added", "changed", "deleted", "expired", "erased"];
 export const KEY_FILTERS = ["key", "prefix", "from_key", "to_key"];
 
 const NUMBER = "(?:0|[1-9][0-9]{0,15})";
-const TOTALS = new RegExp(`^\\{"version":1,"blocks":(${NUMBER}),"entries":(${NUMBER}),"keys":(${NUMBER})\\}$`);
+const TOTALS = new RegExp(`^\\{"version":1,"blocks":(${NUMBER}),"entries":(${NUMBER}),"keys":(${NUMBER}),"shard":(${NUMBER}),"shards":(${NUMBER})\\}$`);
 const MOMENT = new RegExp(`^(${NUMBER}(?:\\.${NUMBER}){0,63})?(?:@(${NUMBER}))?$`);
 
 /** @type {(fields: Map<string, unknown>, name: string) => {text: string, heights?: number[], time?: number} | null} */
@@ -181,17 +181,18 @@ async function checkRoots(context, { start, end }, line, writes) {
   };
 }
 
-/** @type {(entry: Proved, table: string) => {blocks: number, entries: number, keys: number}} */
-function totalsIn({ table: home, key, value }, table) {
+/** @type {(entry: Proved, context: import("./evidence.js").Context) => {blocks: number, entries: number, keys: number}} */
+function totalsIn({ table: home, key, value }, { table, shard, shards }) {
   must(
     home === "_totals" && equal(key.subarray(0, -8), new TextEncoder().encode(`${table}\0`)) && value,
     `the receipt does not show totals of table ${table}`,
   );
-  const [, blocks, entries, keys] = (TOTALS.exec(utf8(value, "the totals")) ?? []).map(Number);
+  const [, blocks, entries, keys, ...place] = (TOTALS.exec(utf8(value, "the totals")) ?? []).map(Number);
   must(
     blocks === numberAt(key, key.length - 8, 8) && Number.isSafeInteger(entries) && keys <= entries,
     "the value in the receipt has no totals in a version that this verifier knows",
   );
+  must(place[0] === shard && place[1] === shards, "the totals come from another shard");
   return { blocks, entries, keys };
 }
 
@@ -202,7 +203,7 @@ function totalsIn({ table: home, key, value }, table) {
  */
 async function checkTotals(context, { start, end }, line, writes) {
   const [first, last] = (await twoEntries(context, line, "totals")).map((entry) =>
-    entry ? totalsIn(entry, context.table) : { blocks: 1, entries: 0, keys: 0 },
+    entry ? totalsIn(entry, context) : { blocks: 1, entries: 0, keys: 0 },
   );
   must(first.blocks === start && last.blocks === end, "the totals are not those of the period's bounds");
   const all = last.entries - first.entries;

@@ -1,6 +1,5 @@
 package io.blockdb.evidence;
 
-import io.blockdb.proof.ShardLayout;
 import io.blockdb.service.Cut;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -27,7 +26,6 @@ public record Answer(EvidenceQuestion question, List<Evidence.Part> parts) {
      * @param end the block after its last one
      * @param startTime the time of the block before {@code start}
      * @param endTime the time of the block before {@code end}
-     * @param layout null without shards
      * @param listed the sequences of the writes and erasures that belong to the answer
      * @param writes how many of these are writes
      * @param count null if the part has none
@@ -38,7 +36,7 @@ public record Answer(EvidenceQuestion question, List<Evidence.Part> parts) {
             long end,
             long startTime,
             long endTime,
-            @Nullable ShardLayout layout,
+
             Set<Long> listed,
             long writes,
             @Nullable Count count,

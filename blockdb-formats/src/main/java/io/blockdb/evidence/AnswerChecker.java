@@ -1,9 +1,7 @@
 package io.blockdb.evidence;
 
 import static io.blockdb.evidence.EvidencePartChecker.require;
-import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.blockdb.base.TableName;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.CheckpointVerifier;
 import io.blockdb.proof.JsonReader;
@@ -131,7 +129,6 @@ final class AnswerChecker {
                 end,
                 bounds.timeOf(start - 1),
                 bounds.timeOf(end - 1),
-                bounds.layout,
                 listed,
                 listedWrites(),
                 count,
@@ -178,27 +175,6 @@ final class AnswerChecker {
         return new Answer.Count(counted, signers >= keyring.threshold() ? signers : 0);
     }
 
-    /** @param older null for the state before the first entry */
-    private record TwoReceipts(@Nullable Receipt older, Receipt newer) {}
-
-    private TwoReceipts twoReceipts(String field) throws MalformedException {
-        JsonReader json = new JsonReader(part.take());
-        json.field('{', field).expect('[');
-        Receipt older = json.acceptNull() ? null : json.receipt();
-        json.expect(',');
-        Receipt newer = json.receipt();
-        json.expect(']');
-        EvidencePartChecker.end(json);
-        return new TwoReceipts(older, newer);
-    }
-
-    private byte[] value(Receipt receipt, TableName table, byte[] key) throws ProofException {
-        ProvedEntry entry = part.systemEntry(receipt, table, key);
-        part.coverage.dated(entry.height(), entry.timestamp());
-        part.coverage.reliesOn(entry.height());
-        return Objects.requireNonNull(entry.value());
-    }
-
     /** Refuses a part that contradicts a number of writes which the ledger shows within the period. */
     private void requireAtLeast(long shown, String by, Answer.@Nullable Count count) throws ProofException {
         String numbers = "the " + by + " show at least " + shown;
@@ -209,9 +185,9 @@ final class AnswerChecker {
     }
 
     private void totals(Answer.@Nullable Count count, long corrections) throws MalformedException, ProofException {
-        TwoReceipts both = twoReceipts("totals");
-        Totals first = totalsAt(start, both.older);
-        Totals second = totalsAt(end, both.newer);
+        ReceiptPair both = new ReceiptPair(part, beginning, "totals");
+        Totals first = both.totalsAt(start, both.older);
+        Totals second = both.totalsAt(end, both.newer);
         requireAtLeast(second.writesSince(first), "totals", count);
         require(
                 writes.size() <= second.writesSince(first) && corrections <= second.correctionsSince(first),
@@ -225,21 +201,13 @@ final class AnswerChecker {
         }
     }
 
-    private Totals totalsAt(long bound, @Nullable Receipt receipt) throws MalformedException, ProofException {
-        Totals totals = receipt == null
-                ? Totals.NONE
-                : Totals.parse(value(receipt, Totals.TABLE, Totals.key(question.table(), bound)));
-        require(totals.blocks() == bound, "the totals are not those of the period's bounds");
-        return totals;
-    }
-
     /** Returns the later of the blocks that have the roots. */
     private long roots(Answer.@Nullable Count count) throws MalformedException, ProofException {
-        TwoReceipts both = twoReceipts("roots");
+        ReceiptPair both = new ReceiptPair(part, beginning, "roots");
         Receipt older = both.older;
         Receipt newer = both.newer;
-        StateRoot first = older == null ? null : root(older);
-        StateRoot second = root(newer);
+        StateRoot first = older == null ? null : both.root(older);
+        StateRoot second = both.root(newer);
         long from = first == null ? 1 : first.blocks();
         long between = second.entries() - (first == null ? 0 : first.entries());
         require(
@@ -254,15 +222,6 @@ final class AnswerChecker {
             proves = Coverage.Proves.WRITES;
         }
         return Math.max(newer.height(), older == null ? 0 : older.height());
-    }
-
-    private StateRoot root(Receipt receipt) throws MalformedException, ProofException {
-        StateRoot root = StateRoot.parse(
-                value(receipt, StateRoot.TABLE, question.table().toString().getBytes(UTF_8)));
-        require(
-                root.shard() == beginning.shard() && root.shards() == beginning.shards(),
-                "a root comes from another shard");
-        return root;
     }
 
     /** The proof must find the record's newest entry that the file has among the first blocks. */

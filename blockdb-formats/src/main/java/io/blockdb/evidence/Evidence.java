@@ -6,6 +6,7 @@ import io.blockdb.base.Hash;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.CheckpointVerifier.KeyEnd;
 import io.blockdb.proof.ProvedEntry;
+import io.blockdb.proof.ShardLayout;
 import io.blockdb.proof.VerifierKey;
 import io.blockdb.service.Recording;
 import java.util.Arrays;
@@ -32,6 +33,7 @@ public record Evidence(EvidenceSelection selection, List<Part> parts, boolean un
      * @param revisions in the order of the ledger
      * @param names the names of authors by their ids. Only the seal vouches for them
      * @param end the block after the last one that it is about
+     * @param layout null without shards, and before version 3
      * @param coverage how far its proofs go
      * @param recording null before version 4. Only the seal vouches for it
      * @param shownKeys the keys in its proofs of state
@@ -45,6 +47,7 @@ public record Evidence(EvidenceSelection selection, List<Part> parts, boolean un
             List<Revision> revisions,
             Map<String, String> names,
             long end,
+            @Nullable ShardLayout layout,
             Coverage coverage,
             @Nullable Recording recording,
             List<RevealedKey> shownKeys,

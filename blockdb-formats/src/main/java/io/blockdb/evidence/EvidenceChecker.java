@@ -93,6 +93,8 @@ public final class EvidenceChecker {
                             && Objects.equals(other.question(), first.question())
                             && Objects.equals(
                                     parts.get(i).recording(), parts.get(0).recording())
+                            && Objects.equals(
+                                    parts.get(i).layout(), parts.get(0).layout())
                             && other.shards() == first.shards()
                             && other.values() == first.values()
                             && other.made() == first.made()
@@ -106,15 +108,7 @@ public final class EvidenceChecker {
                 .count();
         require(ledgers == needed, "the parts of the file do not belong together");
         Evidence evidence = new Evidence(first.selection(), parts, links.missing);
-        Answer answer = evidence.answer();
-        if (answer != null) {
-            require(
-                    answer.periods().stream()
-                                    .map(Answer.Period::layout)
-                                    .distinct()
-                                    .count()
-                            == 1,
-                    "the parts of the file do not belong together");
+        if (first.question() != null) {
             // Otherwise one shard could pass for the whole database, by leaving out its layout.
             require(
                     keyring.ledgers().size() == needed,

@@ -186,6 +186,7 @@ final class EvidencePartChecker {
                 revisions,
                 names,
                 end,
+                bounds == null ? null : bounds.layout,
                 covered,
                 recording,
                 shownKeys,

@@ -19,6 +19,7 @@ import io.blockdb.proof.CheckpointVerifier.KeyEnd;
 import io.blockdb.proof.ConsistencyProof;
 import io.blockdb.proof.GrowthProof;
 import io.blockdb.proof.ProofException;
+import io.blockdb.proof.ShardLayout;
 import io.blockdb.proof.StateConfirmation;
 import io.blockdb.proof.StateProof;
 import io.blockdb.proof.StateQuestion;
@@ -35,6 +36,7 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.regex.Matcher;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -68,15 +70,16 @@ class VerdictTest {
     private KeyEnd keyEnd;
     private BlockDb db;
     private ReadPoint closing;
+    private EvidenceSelection records = new EvidenceSelection(PAY, true, "a".getBytes(UTF_8));
+    private List<BlockDb> shards = List.of();
+    private final List<BlockDb> others = new ArrayList<>();
+
+    /** The ledgers whose keys the reader has. Empty for only {@link #db}. */
+    private final List<BlockDb> trusted = new ArrayList<>();
 
     @BeforeEach
     void closeTheBooks() throws IOException {
-        db = BlockDb.open(
-                temp.resolve("db"),
-                Options.defaults()
-                        .withClock(() -> now)
-                        .withCheckpointIntervalMillis(0)
-                        .withRootPauseMillis(0));
+        db = open("db");
         db.createTable(PAY, TablePolicy.VERSIONED, true);
         put("a", "120");
         put("b", "75");
@@ -85,9 +88,50 @@ class VerdictTest {
         closing = later();
     }
 
+    private BlockDb open(String name) throws IOException {
+        return BlockDb.open(
+                temp.resolve(name),
+                Options.defaults()
+                        .withClock(() -> now)
+                        .withCheckpointIntervalMillis(0)
+                        .withRootPauseMillis(0));
+    }
+
+    /** Goes on with a new database of two shards, and with the first of them as {@link #db}. */
+    private void openShards(String name) throws IOException {
+        List<BlockDb> both = List.of(open(name + 0), open(name + 1));
+        others.add(db);
+        shards = both;
+        others.addAll(both);
+        db = both.get(0);
+        ShardLayout layout = new ShardLayout(
+                1, List.of(db.keys().get(0).key(), both.get(1).keys().get(0).key()));
+        for (BlockDb shard : both) {
+            shard.shard().declare(layout);
+            shard.createTable(PAY, TablePolicy.VERSIONED, true);
+            shard.provedTables().set(PAY, true, "");
+            shard.provedTables().build(PAY, (done, total) -> {});
+        }
+        trusted.addAll(both);
+        closing = later();
+    }
+
+    /** The file that has a part of each shard. */
+    private String ofAllShards(Callable<String> part) throws Exception {
+        StringBuilder data = new StringBuilder();
+        for (BlockDb shard : shards) {
+            db = shard;
+            data.append(part.call());
+        }
+        return data.toString();
+    }
+
     @AfterEach
     void close() throws IOException {
         db.close();
+        for (BlockDb other : others) {
+            other.close();
+        }
     }
 
     /** Lets two hours pass, and returns the time between them. */
@@ -121,12 +165,7 @@ class VerdictTest {
     }
 
     private EvidenceWriter histories() throws IOException {
-        return new EvidenceWriter(
-                () -> db,
-                EvidenceWriter.Cosigners.NONE,
-                new EvidenceSelection(PAY, true, "a".getBytes(UTF_8)),
-                rights,
-                1 << 20);
+        return new EvidenceWriter(() -> db, EvidenceWriter.Cosigners.NONE, records, rights, 1 << 20);
     }
 
     private String history() throws IOException {
@@ -168,9 +207,17 @@ class VerdictTest {
     }
 
     private String keyList() throws IOException {
-        StringBuilder keys = new StringBuilder(
-                "blockdb key list 1\nledger " + db.keys().get(0).key().origin() + "\n");
-        for (LedgerKey key : db.keys()) {
+        StringBuilder list = new StringBuilder("blockdb key list 1\n");
+        for (BlockDb ledger : trusted.isEmpty() ? List.of(db) : trusted) {
+            list.append(keysOf(ledger));
+        }
+        return list.toString();
+    }
+
+    private String keysOf(BlockDb ledger) throws IOException {
+        StringBuilder keys =
+                new StringBuilder("ledger " + ledger.keys().get(0).key().origin() + "\n");
+        for (LedgerKey key : ledger.keys()) {
             keys.append("key owner ").append(key.key());
             if (keyEnd != null && key.key().equals(db.keys().get(0).key())) {
                 keys.append(" until " + keyEnd.size() + " "
@@ -264,6 +311,26 @@ class VerdictTest {
                 "does not show the expected value");
         refused("states-dropped", without(honest, "state|old_size"), "proof of state are missing");
         refused("breaks-dropped", without(idle, "source"), "the data was changed");
+    }
+
+    @Test
+    void oneShardCannotPassForTheWholeDatabase() throws Exception {
+        openShards("shard");
+        trusted.clear();
+        String alone = forged(
+                forged(changes(ReadPoint.NOW), "\"shards\":2", "\"shards\":1"), "\"layout\":.*", "\"layout\":null}");
+        refused("one-shard", alone, "the totals come from another shard");
+        expect("one-shard-signed", without(alone, "totals"), COUNTED);
+    }
+
+    @Test
+    void aShardOfAnotherDatabaseCannotStandIn() throws Exception {
+        records = new EvidenceSelection(PAY, false, new byte[0]);
+        openShards("real");
+        BlockDb real = db;
+        openShards("trial");
+        shards = List.of(real, shards.get(1));
+        refused("mixed-shards", ofAllShards(this::history), "do not belong together");
     }
 
     @Test

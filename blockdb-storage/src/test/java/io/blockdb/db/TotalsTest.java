@@ -107,7 +107,7 @@ class TotalsTest {
                 }
             }
             keys.add(number);
-            expected.add(new Totals(blocks(), entries, keys.size()));
+            expected.add(new Totals(blocks(), entries, keys.size(), 0, 1));
             if (entries % 25 == 0) {
                 db.engine().state().index().freeze(db.engine().head());
             }
@@ -144,7 +144,7 @@ class TotalsTest {
         assertFalse(recordPresent(false));
         assertEquals(
                 Reason.LEVEL_CONFLICT,
-                assertThrows(RefusedException.class, () -> propose(new Totals(2, 0, 0)))
+                assertThrows(RefusedException.class, () -> propose(new Totals(2, 0, 0, 0, 1)))
                         .reason());
         assertEquals(before, blocks());
 
@@ -205,10 +205,18 @@ class TotalsTest {
     @Test
     void totalsAreAboutEarlierBlocksAndNeverChange() throws IOException {
         recordPresent(true);
-        assertThrows(RefusedException.class, () -> propose(new Totals(blocks() + 1, 0, 0)));
+        assertThrows(RefusedException.class, () -> propose(new Totals(blocks() + 1, 0, 0, 0, 1)));
         assertThrows(RefusedException.class, () -> propose(Totals.NONE));
-        propose(new Totals(2, 7, 7));
-        assertEquals(new Totals(2, 0, 0), recorded(2));
+        propose(new Totals(2, 7, 7, 0, 1));
+        assertEquals(new Totals(2, 0, 0, 0, 1), recorded(2));
+    }
+
+    @Test
+    void totalsMustNameTheirShard() throws IOException {
+        recordPresent(true);
+        String refusal = assertThrows(RefusedException.class, () -> propose(new Totals(blocks(), 0, 0, 1, 2)))
+                .getMessage();
+        assertTrue(refusal.contains("expected 0 of 1, found 1 of 2"), refusal);
     }
 
     @ParameterizedTest
@@ -217,7 +225,7 @@ class TotalsTest {
         fill(db, 0, 3);
         recordPresent(true);
         db.write(new WriteBatch().delete(TITLES, bytes("k0")).put(TITLES, bytes("k1"), bytes("new")));
-        propose(new Totals(blocks(), entries, keys));
+        propose(new Totals(blocks(), entries, keys, 0, 1));
         fill(db, 3, 5);
 
         String found = failures(db).toString();
@@ -244,7 +252,7 @@ class TotalsTest {
         db.engine().totals().record(TITLES, closing, honest, true);
         db.put(TITLES, bytes("k0"), bytes("corrected"));
         long end = blocks();
-        propose(new Totals(end, 6, 6));
+        propose(new Totals(end, 6, 6, 0, 1));
 
         for (int round = 0; round < 2; round++) {
             assertEquals(

@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.blockdb.base.TableName;
 import io.blockdb.proof.EntryLeaf;
 import io.blockdb.proof.MalformedException;
+import io.blockdb.proof.ShardLayout;
 import java.nio.ByteBuffer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -16,16 +17,19 @@ import java.util.regex.Pattern;
  * @param blocks the number of these blocks
  * @param entries the number of the table's puts and deletes in them
  * @param keys how many different keys these have. A key counts also if it was deleted, has expired or was erased
+ * @param shard the shard of the ledger; 0 without shards
+ * @param shards the number of shards; 1 without shards. Otherwise one shard could pass for the whole database
  */
-public record Totals(long blocks, long entries, long keys) {
+public record Totals(long blocks, long entries, long keys, long shard, long shards) {
     /** The table of totals. */
     public static final TableName TABLE = TableName.of("_totals");
 
-    /** What needs no entry: block 0 has no entry of a client. */
-    public static final Totals NONE = new Totals(1, 0, 0);
+    /** What needs no entry: block 0 has no entry of a client. It stands for any shard. */
+    public static final Totals NONE = new Totals(1, 0, 0, 0, 1);
 
-    private static final Pattern FORM = Pattern.compile(
-            "\\{\"version\":1,\"blocks\":N,\"entries\":N,\"keys\":N}".replace("N", "(0|[1-9][0-9]{0,15})"));
+    private static final Pattern FORM =
+            Pattern.compile("\\{\"version\":1,\"blocks\":N,\"entries\":N,\"keys\":N,\"shard\":N,\"shards\":N}"
+                    .replace("N", "(0|[1-9][0-9]{0,15})"));
 
     /** @throws IllegalArgumentException if a number is out of range */
     public Totals {
@@ -33,6 +37,9 @@ public record Totals(long blocks, long entries, long keys) {
             throw new IllegalArgumentException(
                     "expected numbers from 0 to 2^53 - 1 and no more keys than entries, found " + blocks + " blocks, "
                             + entries + " entries and " + keys + " keys");
+        }
+        if (shard < 0 || shard >= shards || shards > ShardLayout.SHARDS_MAX) {
+            throw new IllegalArgumentException("there is no shard " + shard + " of " + shards);
         }
     }
 
@@ -63,7 +70,11 @@ public record Totals(long blocks, long entries, long keys) {
         }
         try {
             return new Totals(
-                    Long.parseLong(form.group(1)), Long.parseLong(form.group(2)), Long.parseLong(form.group(3)));
+                    Long.parseLong(form.group(1)),
+                    Long.parseLong(form.group(2)),
+                    Long.parseLong(form.group(3)),
+                    Long.parseLong(form.group(4)),
+                    Long.parseLong(form.group(5)));
         } catch (IllegalArgumentException e) {
             throw new MalformedException("the totals are not valid: " + e.getMessage());
         }
@@ -71,7 +82,8 @@ public record Totals(long blocks, long entries, long keys) {
 
     /** The value of the entry. */
     public byte[] encode() {
-        return ("{\"version\":1,\"blocks\":" + blocks + ",\"entries\":" + entries + ",\"keys\":" + keys + "}")
+        return ("{\"version\":1,\"blocks\":" + blocks + ",\"entries\":" + entries + ",\"keys\":" + keys + ",\"shard\":"
+                        + shard + ",\"shards\":" + shards + "}")
                 .getBytes(ISO_8859_1);
     }
 

@@ -197,11 +197,11 @@ class ProposalCodecTest {
 
     @Test
     void totalsHaveFixedBytes() throws IOException {
-        Totals totals = new Totals(9, 3, 2);
+        Totals totals = new Totals(9, 3, 2, 0, 1);
         List<Operation> operations = List.of(new Operation.AddTotals(NOTES, totals));
         byte[] bytes = encode(List.of(new Batch("", operations, List.of(Batch.NO_SALT), null)));
         assertEquals(
-                "01000001" + "2a056e6f746573" + "2d" + HexFormat.of().formatHex(totals.encode()) + "00",
+                "01000001" + "2a056e6f746573" + "42" + HexFormat.of().formatHex(totals.encode()) + "00",
                 HexFormat.of().formatHex(bytes, ProposalHeader.LENGTH, bytes.length));
         ByteReader in = reader(bytes);
         ProposalHeader.read(in);

@@ -74,7 +74,8 @@ public final class ShardsTable extends SystemTable {
         if (current != null
                 || question.hasEntries(SystemTables.TABLES)
                 || question.hasEntries(SystemTables.INDEXES)
-                || question.hasEntries(SystemTables.STATE)) {
+                || question.hasEntries(SystemTables.STATE)
+                || question.hasEntries(SystemTables.TOTALS)) {
             throw question.refuse(Reason.INVALID, "this ledger has tables, indexes or other shards already");
         }
         return question.adds(valueOf(question));

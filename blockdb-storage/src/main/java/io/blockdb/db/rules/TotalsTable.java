@@ -36,6 +36,14 @@ public final class TotalsTable extends SystemTable {
         }
     }
 
+    /** Why totals do not belong into a ledger, or null. */
+    public static @Nullable String misplaced(Totals totals, StateTable.Place place) {
+        return totals.shard() == place.shard() && totals.shards() == place.shards()
+                ? null
+                : "they name another shard: expected " + place.shard() + " of " + place.shards() + ", found "
+                        + totals.shard() + " of " + totals.shards();
+    }
+
     @Override
     TableName name() {
         return SystemTables.TOTALS;
@@ -68,6 +76,15 @@ public final class TotalsTable extends SystemTable {
                     Reason.TABLE_CONFLICT,
                     "the totals of table '" + add.table() + "' are refused: expected 2 to " + height + " blocks, found "
                             + blocks);
+        }
+        String misplaced = misplaced(
+                add.totals(),
+                StateTable.Place.of(
+                        question.value(SystemTables.SHARDS, ShardsTable.key()),
+                        question.rules().ledgerId()));
+        if (misplaced != null) {
+            throw question.refuse(
+                    Reason.TABLE_CONFLICT, "the totals of table '" + add.table() + "' are refused: " + misplaced);
         }
         return question.current() == null ? question.adds(valueOf(question)) : question.exists();
     }

@@ -4,6 +4,7 @@ import io.blockdb.base.EntryCursor;
 import io.blockdb.base.TableName;
 import io.blockdb.db.VerifyReport.Failure;
 import io.blockdb.db.format.SystemTables;
+import io.blockdb.db.rules.StateTable.Place;
 import io.blockdb.db.rules.TotalsTable;
 import io.blockdb.db.state.LedgerState;
 import io.blockdb.ledger.LedgerBlock;
@@ -47,6 +48,7 @@ public final class TotalsAudit {
         TableName table = TableName.DEFAULT;
         List<Recorded> waiting = new ArrayList<>();
         byte[] lastKey = {};
+        Place place = TotalsRecorder.place(state);
         try (EntryCursor at = state.index().cursor(SystemTables.TOTALS)) {
             for (boolean there = at.first(); there; there = at.next()) {
                 if (at.sequence() >= head.entries()) {
@@ -64,7 +66,10 @@ public final class TotalsAudit {
                         .pointAt(Math.min(totals.blocks(), head.blocks()))
                         .entries();
                 Recorded entry = new Recorded(at.sequence(), end, totals);
-                if (end > entry.sequence) {
+                String misplaced = TotalsTable.misplaced(totals, place);
+                if (misplaced != null) {
+                    report(table, entry, misplaced);
+                } else if (end > entry.sequence) {
                     report(table, entry, "they cover their own block");
                 } else if (Arrays.equals(key, lastKey)) {
                     report(table, entry, "they are recorded twice");

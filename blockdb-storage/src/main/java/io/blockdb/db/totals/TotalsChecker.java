@@ -83,8 +83,9 @@ public final class TotalsChecker {
     /** The entries and keys that are new from a start to before block {@code end}. */
     private synchronized Totals count(Start start, long end) throws IOException {
         TotalsCounter begun = remembered.get(start);
-        Totals earlier =
-                begun != null && begun.blocks() <= end ? begun.count(stepsPerCall) : new Totals(start.blocks, 0, 0);
+        Totals earlier = begun != null && begun.blocks() <= end
+                ? begun.count(stepsPerCall)
+                : new Totals(start.blocks, 0, 0, 0, 1);
         TotalsCounter rest = new TotalsCounter(state, start.table, earlier, end);
         remembered.put(start, rest);
         if (remembered.size() > REMEMBERED_MAX) {

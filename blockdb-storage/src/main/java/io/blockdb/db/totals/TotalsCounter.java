@@ -3,6 +3,7 @@ package io.blockdb.db.totals;
 import io.blockdb.base.EntryCursor;
 import io.blockdb.base.TableName;
 import io.blockdb.db.CheckpointPendingException;
+import io.blockdb.db.rules.StateTable.Place;
 import io.blockdb.db.state.LedgerState;
 import io.blockdb.proof.evidence.Totals;
 import java.io.IOException;
@@ -69,7 +70,8 @@ final class TotalsCounter {
             }
             done = true;
         }
-        return new Totals(blocks, entries, keys);
+        Place place = TotalsRecorder.place(state);
+        return new Totals(blocks, entries, keys, place.shard(), place.shards());
     }
 
     private void pass(EntryCursor at, long steps) throws IOException {

@@ -107,14 +107,15 @@ class SystemTableChecksTest {
     @Test
     void totalsNeedTheirLevelTheirKeyAndTheirOwnBatch() throws Exception {
         String key = "t" + "\0".repeat(8) + "\3";
-        byte[] value = json("{'version':1,'blocks':3,'entries':2,'keys':1}");
+        byte[] value = json("{'version':1,'blocks':3,'entries':2,'keys':1,'shard':0,'shards':1}");
         needsLevel(11, "_totals", key, value);
         says("does not fit", check("_totals", key.replace('\3', '\4'), value));
         says("does not fit", check("_totals", "_" + key, value));
         says("neither be erased", check("_totals", key, null));
         assertThrows(
                 CorruptionException.class,
-                () -> check("_totals", key, json("{'version':1,'blocks':3,'entries':1,'keys':2}")));
+                () -> check(
+                        "_totals", key, json("{'version':1,'blocks':3,'entries':1,'keys':2,'shard':0,'shards':1}")));
 
         byte[] leaf = EntryLeaf.encode(EntryLeaf.KIND_PUT, NONE, TableName.DEFAULT, value, NONE, NONE, 0, true);
         history.batch.add(EntryLeaf.parse(leaf, 0, leaf.length));

@@ -1,0 +1,70 @@
+package io.blockdb.evidence;
+
+import static io.blockdb.evidence.EvidencePartChecker.require;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.blockdb.base.TableName;
+import io.blockdb.proof.JsonReader;
+import io.blockdb.proof.MalformedException;
+import io.blockdb.proof.ProofException;
+import io.blockdb.proof.ProvedEntry;
+import io.blockdb.proof.Receipt;
+import io.blockdb.proof.StateRoot;
+import io.blockdb.proof.evidence.Totals;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The line of a part with two roots or two totals. Each names its shard, so no shard can pass for the whole database.
+ *
+ * <p>Threading: that of its part's checker.
+ */
+final class ReceiptPair {
+    /** Null for the state before the first entry. */
+    final @Nullable Receipt older;
+
+    final Receipt newer;
+    private final EvidencePartChecker part;
+    private final Evidence.Beginning beginning;
+    private final TableName table;
+
+    /** Reads the next line of a part. */
+    ReceiptPair(EvidencePartChecker part, Evidence.Beginning beginning, String field) throws MalformedException {
+        this.part = part;
+        this.beginning = beginning;
+        this.table = beginning.selection().table();
+        JsonReader json = new JsonReader(part.take());
+        json.field('{', field).expect('[');
+        this.older = json.acceptNull() ? null : json.receipt();
+        json.expect(',');
+        this.newer = json.receipt();
+        json.expect(']');
+        EvidencePartChecker.end(json);
+    }
+
+    Totals totalsAt(long bound, @Nullable Receipt receipt) throws MalformedException, ProofException {
+        Totals totals =
+                receipt == null ? Totals.NONE : Totals.parse(value(receipt, Totals.TABLE, Totals.key(table, bound)));
+        require(totals.blocks() == bound, "the totals are not those of the period's bounds");
+        require(receipt == null || isThisShard(totals.shard(), totals.shards()), "the totals come from another shard");
+        return totals;
+    }
+
+    StateRoot root(Receipt receipt) throws MalformedException, ProofException {
+        StateRoot root =
+                StateRoot.parse(value(receipt, StateRoot.TABLE, table.toString().getBytes(UTF_8)));
+        require(isThisShard(root.shard(), root.shards()), "a root comes from another shard");
+        return root;
+    }
+
+    private boolean isThisShard(long shard, long shards) {
+        return shard == beginning.shard() && shards == beginning.shards();
+    }
+
+    private byte[] value(Receipt receipt, TableName home, byte[] key) throws ProofException {
+        ProvedEntry entry = part.systemEntry(receipt, home, key);
+        part.coverage.dated(entry.height(), entry.timestamp());
+        part.coverage.reliesOn(entry.height());
+        return Objects.requireNonNull(entry.value());
+    }
+}

@@ -12,10 +12,13 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code evidence} and {@code check-evidence}, on a directory and on a server. */
 @Tag("gate")
@@ -39,6 +42,37 @@ class EvidenceCommandsTest {
         assertEquals(exit, result.exit(), result.out() + result.err());
         assertTrue((result.out() + result.err()).contains(text), result.out() + result.err());
         return result;
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aBackupCopyOrAStoppedMemberGetsNoRoot(boolean member) throws IOException {
+        cli = new CliHarness(temp);
+        String live = "-d " + temp.resolve("live") + " ";
+        String copy = member ? live : "-d " + temp.resolve("copy") + " ";
+        says(ExitCode.DONE, "", live + "table create pay --policy versioned --proved");
+        says(ExitCode.DONE, "", live + "checkpoint --roots");
+        says(ExitCode.DONE, "", live + "put a 1 -t pay");
+        key = says(ExitCode.DONE, "", live + "key").out().strip();
+        String checkpoint = says(ExitCode.DONE, "", live + "checkpoint").out();
+        if (member) {
+            Path mark = temp.resolve("live").resolve("raft/PEER");
+            Files.createDirectories(mark.getParent());
+            Files.createFile(mark);
+        } else {
+            says(ExitCode.DONE, "", live + "backup --copy --with-keys " + temp.resolve("copy"));
+        }
+        for (String asked : List.of("a", "a --format 2", "--from 1", "--from 1 --format 3")) {
+            says(ExitCode.DONE, "Complete       signed", copy + "evidence -t pay --output FILE " + asked);
+        }
+        says(ExitCode.COULD_NOT, "second history", copy + "get a -t pay --proved --key VKEY");
+        says(ExitCode.COULD_NOT, "second history", copy + "checkpoint --roots");
+        says(ExitCode.DONE, checkpoint, copy + "checkpoint");
+        if (!member) {
+            says(ExitCode.DONE, "", live + "checkpoint --roots");
+            says(ExitCode.DONE, "", live + "backup --copy --with-keys " + temp.resolve("copy"));
+            says(ExitCode.DONE, "Complete       proved", copy + "evidence a -t pay --output FILE");
+        }
     }
 
     /** The checked rows of the prefix. */

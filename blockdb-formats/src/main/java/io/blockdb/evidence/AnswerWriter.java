@@ -50,7 +50,10 @@ public final class AnswerWriter {
     private final TableName table;
     private final @Nullable ShardLayout layout;
     private final int bytesMax;
-    private final boolean proved;
+
+    /** Whether the part gets proofs of state. */
+    private boolean proved;
+
     private EvidenceWriter part;
 
     /** The blocks from {@code start} to before {@code end}. */
@@ -90,7 +93,7 @@ public final class AnswerWriter {
      * @throws io.blockdb.db.CheckpointPendingException if the count or the root is not ready yet
      */
     public byte[] write(Task<Checkpoint> checkpoints, List<AnchoredCheckpoint> anchors) throws IOException {
-        confirmRoot(size()); // The checkpoint must cover the root of the last write.
+        writeRoot(); // The checkpoint must cover the root of the last write.
         Checkpoint head = checkpoints.run();
         Blocks period = period(head.treeSize(), head.treeSize());
         // The count may be pending, so it comes before all work that each request would repeat.
@@ -117,11 +120,12 @@ public final class AnswerWriter {
     public byte[] write(
             Task<Checkpoint> checkpoints, List<AnchoredCheckpoint> anchors, Recording recording, boolean admin)
             throws IOException {
-        confirmRoot(size());
+        writeRoot();
         boolean corrections = Corrections.areAskedBy(question);
         for (int attempt = 1; attempt <= ATTEMPTS; ) {
             long present = proved ? db.engine().totals().present(table) : size();
             Blocks period = period(size(), present);
+            confirmRoot(period.end);
             // While the clock is behind the question's time, the totals themselves move its bound.
             boolean totals = attempt < ATTEMPTS && recordTotals(period, admin);
             if (isCounted()) {
@@ -129,7 +133,6 @@ public final class AnswerWriter {
                         db.engine().count(table, period.start, period.end); // It may be pending, so it comes early.
             }
             try {
-                confirmRoot(period.end);
                 AnswerSelector selected = select(period, totals && corrections);
                 // It is signed last. Whoever compares it with their own checkpoint thereby compares every root.
                 Checkpoint head = checkpoints.run();
@@ -191,10 +194,15 @@ public final class AnswerWriter {
         return db.snapshot().height() + 1;
     }
 
-    private void confirmRoot(long blocks) throws IOException {
+    private void writeRoot() throws IOException {
         if (proved) {
-            StateRoot unused = part.confirmRoot(blocks);
+            StateRoot unused = part.confirmRoot(size());
         }
+    }
+
+    /** Without a root for these blocks, the part is only signed. */
+    private void confirmRoot(long blocks) throws IOException {
+        proved = proved && part.confirmRoot(blocks) != null;
     }
 
     /**

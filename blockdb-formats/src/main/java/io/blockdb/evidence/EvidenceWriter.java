@@ -11,6 +11,7 @@ import io.blockdb.base.TableName;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.LedgerKey;
 import io.blockdb.db.ProvedTables;
+import io.blockdb.db.ReadOnlyException;
 import io.blockdb.db.Snapshot;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.EntryLeaf;
@@ -126,7 +127,7 @@ public final class EvidenceWriter {
         beginning(hidesReasons ? VERSION_WITHOUT_REASONS : 1, head, page, made, this::writeSelection);
         revisions(sequences, head);
         names();
-        if (complete && state.isProved(selection.table())) {
+        if (complete && state.isProved(selection.table()) && confirmRoot(head.treeSize()) != null) {
             proveState(selection.question(head.treeSize()));
         }
         return end(head, anchors);
@@ -149,9 +150,10 @@ public final class EvidenceWriter {
         Snapshot state = db.snapshot();
         List<Long> sequences = sequences(state);
         long end = state.height() + 1;
-        if (complete && state.isProved(selection.table())) {
+        StateRoot root = complete && state.isProved(selection.table()) ? confirmRoot(end) : null;
+        if (root != null) {
             // The table has no entry after its root. If the part ends there, its bounds date the last proved block.
-            end = Math.min(end, confirmRoot(end).blocks());
+            end = Math.min(end, root.blocks());
             proveState(selection.question(end));
         }
         Checkpoint head = checkpoints.run();
@@ -177,12 +179,19 @@ public final class EvidenceWriter {
         json.writeStringField("key", base64(selection.key()));
     }
 
-    /** Has the table's root written and confirmed for some blocks. Any proof does that, and each shard proves a prefix. */
+    /**
+     * Has the table's root written and confirmed for some blocks. Any proof does that, and each shard proves a prefix.
+     *
+     * @return null if the root is missing, and the ledger takes none, as in a backup copy
+     */
+    @Nullable
     StateRoot confirmRoot(long blocks) throws IOException {
-        StateProof any = db.provedTables()
-                .prove(StateQuestion.prefix(selection.table(), new byte[1]).at(blocks), 1);
         try {
+            StateProof any = db.provedTables()
+                    .prove(StateQuestion.prefix(selection.table(), new byte[1]).at(blocks), 1);
             return StateRoot.parse(Objects.requireNonNull(any.receipt().value()));
+        } catch (ReadOnlyException e) {
+            return null;
         } catch (MalformedException e) {
             throw new IllegalStateException("a root that was just confirmed cannot be parsed", e);
         }

@@ -89,6 +89,7 @@ public final class ProvedTables {
      * @throws IllegalArgumentException if the limit is out of range, or the ledger has fewer blocks than asked
      * @throws RefusedException if the table is not proved
      * @throws CheckpointPendingException if much of the ledger must be read first. That continues in the background
+     * @throws ReadOnlyException if it needs a new root in a backup copy, or in the directory of a stopped member
      * @throws CannotSignException if the database cannot sign, for example because it is open read-only
      */
     public StateProof prove(StateQuestion question, int limit) throws IOException {

@@ -203,6 +203,21 @@ class TotalsTest {
     }
 
     @Test
+    void aBackupCopyGetsARootOnlyAfterAClientHasWrittenToIt() throws IOException {
+        db.provedTables().set(TITLES, true, "");
+        db.provedTables().build(TITLES, (done, total) -> {});
+        fill(db, 0, 1);
+        Path copy = EngineFixture.ROOT.resolveSibling("copy");
+        db.backup(copy, BackupOptions.DEFAULT, (done, total) -> {});
+        try (BlockDb backup = BlockDb.open(copy, options)) {
+            assertThrows(ReadOnlyException.class, () -> backup.provedTables().build(TITLES, (done, total) -> {}));
+            backup.put(TITLES, bytes("own"), bytes("write"));
+            backup.provedTables().build(TITLES, (done, total) -> {});
+            assertEquals(blocks() + 2, backup.engine().publishedBlocks());
+        }
+    }
+
+    @Test
     void totalsAreAboutEarlierBlocksAndNeverChange() throws IOException {
         recordPresent(true);
         assertThrows(RefusedException.class, () -> propose(new Totals(blocks() + 1, 0, 0, 0, 1)));

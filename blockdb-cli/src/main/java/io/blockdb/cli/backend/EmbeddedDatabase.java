@@ -15,6 +15,7 @@ import io.blockdb.db.ErasedRevisions;
 import io.blockdb.db.Erasure;
 import io.blockdb.db.IndexInfo;
 import io.blockdb.db.KeyRotation;
+import io.blockdb.db.ReadOnlyException;
 import io.blockdb.db.RevisionScope;
 import io.blockdb.db.Stats;
 import io.blockdb.evidence.AnswerRequest;
@@ -267,7 +268,11 @@ public final class EmbeddedDatabase implements Database, Maintenance, Replica {
             throw new StoreException(ErrorCode.NOT_FOUND, "there is no table '" + name + "'");
         }
         if (complete && db.provedTables().isProved(name)) {
-            db.provedTables().build(name, (done, total) -> {});
+            try {
+                db.provedTables().build(name, (done, total) -> {});
+            } catch (ReadOnlyException e) {
+                // The file goes without the proofs that need a new root, and its verdict says so.
+            }
         }
     }
 

@@ -174,7 +174,6 @@ final class Owner implements AutoCloseable {
 
     /** Only without shards. */
     Path backUpWithKeys() throws Exception {
-        must("checkpoint --roots"); // Otherwise the backup would write a root of its own.
         Path backup = newPath("backup");
         server.close();
         outputOf(offline("-d " + directory + " backup --copy --with-keys " + backup));

@@ -6,6 +6,7 @@ import io.blockdb.db.Commit;
 import io.blockdb.db.CopyProgress;
 import io.blockdb.db.Operation;
 import io.blockdb.db.Options;
+import io.blockdb.db.ReadOnlyException;
 import io.blockdb.db.Replication;
 import io.blockdb.db.Stats;
 import io.blockdb.db.VerifyProgress;
@@ -90,6 +91,7 @@ public final class Components implements Closeable {
     private final SpaceReclaimer reclaimer;
     private final FrameIndexWriter frameIndexes;
     private final StatsReader statistics;
+    private final long entriesAtOpen;
 
     /** Recovers the ledger and the index of a directory. */
     public interface Recovery {
@@ -115,6 +117,7 @@ public final class Components implements Closeable {
         this.directory = directory;
         this.options = options;
         this.state = opened.state();
+        this.entriesAtOpen = state.entries();
         this.maintenance = opened.maintenance();
         this.recoveryNotes = List.copyOf(opened.notes());
         this.fieldIndexes = new FieldIndexes(directory, options, state);
@@ -131,7 +134,8 @@ public final class Components implements Closeable {
         this.thefts = new KeyThefts(state.ledger(), breaks::all);
         this.signing = new SigningService(directory, options, state, thefts, own, replication, state.duties());
         state.throttle().setSource("read_back", signing::pressure);
-        this.provers = new TableProvers(directory, options, state, signing, own, replication);
+        this.provers =
+                new TableProvers(directory, options, state, signing, this::writeRoot, replication, this::mayWriteRoot);
         this.totals = new TotalsRecorder(
                 state, own, this::mayWriteUpkeep, options.environment().clock(), TotalsRecorder.STEPS_PER_CALL);
         this.erasures =
@@ -236,12 +240,33 @@ public final class Components implements Closeable {
     }
 
     /** A block in a backup copy would give the ledger a second history. */
-    private boolean mayWriteUpkeep(int level) throws IOException {
+    private boolean isBackupCopy() throws IOException {
         FileSystem files = options.environment().fileSystem();
-        return !options.readOnly()
-                && !files.exists(directory.root().resolve(BackupFormat.FILE_NAME))
-                && !files.exists(directory.root().resolve(BackupFormat.PART_NAME))
-                && writePath.mayWriteUpkeep(level);
+        Path root = directory.root().toAbsolutePath().normalize();
+        return files.exists(root.resolve(BackupFormat.FILE_NAME))
+                || files.exists(root.resolve(BackupFormat.PART_NAME))
+                || (String.valueOf(root.getFileName()).startsWith("shard-")
+                        && files.exists(root.resolveSibling(BackupFormat.CUT_NAME)));
+    }
+
+    private boolean mayWriteUpkeep(int level) throws IOException {
+        return !options.readOnly() && !isBackupCopy() && writePath.mayWriteUpkeep(level);
+    }
+
+    /** A root never begins a second history. But whoever writes to a backup copy has begun one, and keeps its proofs. */
+    private boolean mayWriteRoot() throws IOException {
+        return state.entries() > entriesAtOpen || !isBackupCopy();
+    }
+
+    private void writeRoot(List<Operation> root, String author) throws IOException {
+        if (!mayWriteRoot()) {
+            throw new ReadOnlyException(
+                    directory.root()
+                            + " is a backup copy, and the proof needs a new root, which would give its ledger a second"
+                            + " history; nothing was written. Ask the live database, or restore the copy into another directory",
+                    null);
+        }
+        Commit unused = writePath.system(root, author);
     }
 
     /** As {@code BlockDb.reportStolenKey}. */

@@ -72,6 +72,7 @@ public final class TableProvers implements AutoCloseable {
     private final Options options;
     private final SigningService signing;
     private final SystemTableWriter writes;
+    private final Permission permission;
     private final @Nullable Replication replication;
 
     /** Changed while holding this object. */
@@ -116,6 +117,12 @@ public final class TableProvers implements AutoCloseable {
         }
     }
 
+    /** Tells whether the ledger may get a root now. */
+    @FunctionalInterface
+    public interface Permission {
+        boolean mayWriteRoot() throws IOException;
+    }
+
     /** @param replication null if the database is written through its engine only */
     public TableProvers(
             DataDirectory directory,
@@ -123,7 +130,9 @@ public final class TableProvers implements AutoCloseable {
             LedgerState state,
             SigningService signing,
             SystemTableWriter writes,
-            @Nullable Replication replication) {
+            @Nullable Replication replication,
+            Permission permission) {
+        this.permission = permission;
         this.state = state;
         this.counter = new EntryCounter(state, EntryCounter.BYTES_PER_CALL);
         this.scans = new SharedScan<>(state.scanner());
@@ -181,7 +190,8 @@ public final class TableProvers implements AutoCloseable {
 
     private boolean maintain(TableProver table, LedgerPoint until, long goal, RootGate gate) throws IOException {
         try {
-            return table.maintain(Objects.requireNonNull(replication).leads(), until, goal, gate);
+            return table.maintain(
+                    Objects.requireNonNull(replication).leads() && permission.mayWriteRoot(), until, goal, gate);
         } catch (RefusedException switchedOff) {
             listed = -1;
             return false;

@@ -15,7 +15,7 @@ import { KnownBlocks } from "./coverage.js";
 import { hashesOf, mustHave, numberOf, StrictJson, stringOf } from "./json.js";
 import { compareKept } from "./kept.js";
 import { shardOf } from "./layout.js";
-import { checkAnswer, checkLinkedPage, parseQuestion } from "./question.js";
+import { checkAnswer, checkLinkedPage, parseQuestion, totalsAround } from "./question.js";
 import { checkParsed, receiptUnder } from "./receipt.js";
 import { parseRecording } from "./recording.js";
 import { must, Refused, Unreadable } from "./refused.js";
@@ -151,9 +151,12 @@ async function checkRevision(line, part) {
  * @param {number} end
  * @param {Revision[]} revisions
  * @param {string[]} lines two for each page
+ * @param {string[]} totals none, or the line of the totals at the end
  */
-async function checkHistories(context, end, revisions, lines) {
+async function checkHistories(context, end, revisions, lines, totals) {
   const { table, oneKey, key, blocks } = context;
+  must(totals.length <= 1, "a line is out of place");
+  const entries = totals[0] ? (await totalsAround(context, { start: 1, end }, totals[0]))[1].entries : Infinity;
   if (lines.length === 0) {
     return { coverage: blocks.coverage("nothing", end), shown: [] };
   }
@@ -175,8 +178,8 @@ async function checkHistories(context, end, revisions, lines) {
   }
   must(pages.at(-1)?.next === null, "the last pages of the proof of state are missing");
   must(shown.size === 0, "the proof of state lacks an entry that has a receipt");
-  // The blocks after a root rest on the signers' confirmation.
-  const proved = Math.min(end, ...pages.map((page) => page.rootBlocks));
+  // The blocks after a root rest on the signers' confirmation, unless the totals show that they have no entry.
+  const proved = Math.min(end, ...pages.map((page) => (page.rootEntries < entries ? page.rootBlocks : end)));
   return { coverage: blocks.coverage("writes", proved), shown: pages.flatMap((page) => page.shown) };
 }
 
@@ -252,7 +255,7 @@ async function checkPart(lines, signers, threshold) {
   const ofQuestion = (/** @type {string} */ kind) => (question ? take(kind) : []);
   const [bounds, source, records, listed, authors, count, roots, totals, states, anchored] = [
     ...[take("start"), take("source"), take("record"), ofQuestion("listed"), take("author"), ofQuestion("count")],
-    ...[ofQuestion("roots"), version >= 4 ? ofQuestion("totals") : [], take("state", "old_size"), take("anchor")],
+    ...[ofQuestion("roots"), version >= 4 ? take("totals") : [], take("state", "old_size"), take("anchor")],
   ];
   must(
     bounds.length === Number(version >= 3) && source.length === Number(version >= 4),
@@ -292,7 +295,7 @@ async function checkPart(lines, signers, threshold) {
     question &&
     period &&
     (await checkAnswer({ ...context, question, revisions }, period, { listed, count, roots, totals, states }));
-  const { coverage, shown } = answer ?? (await checkHistories(context, end, revisions, states));
+  const { coverage, shown } = answer ?? (await checkHistories(context, end, revisions, states, totals));
   const anchors = await Promise.all(anchored.map((line) => checkAnchor(line, part.head)));
   const sealer = await checkSeal(lines, part.head, signers);
   const sealedBy = keyText(sealer);

@@ -18,23 +18,34 @@ export const count = (number, noun) => `${number} ${number === 1 ? noun : `${nou
 /** @param {Moment} moment */
 const timeAlone = (moment) => (moment?.heights ? undefined : moment?.time);
 
+/** @type {(start: number | null, time: number) => boolean} Evidence that ends then says nothing. The time 0 is none. */
+const isBefore = (start, time) => time === 0 || time < (start ?? 0);
+
 /**
- * `reach` is the time that every ledger is shown to have reached. An old copy `endsEarly`: before a time of the question.
+ * `reach` is the time that every ledger is shown to have reached, up to the question's end. An old copy `endsEarly`: before the
+ * period's start, or before a time of the question.
  *
  * @param {Part[]} parts
  */
 export function datesOf(parts) {
   const [{ question, recording, made }] = parts;
-  /** @type {(moment: Moment, ofBlock: "startTime" | "endTime") => number} */
-  const timeOf = (moment, ofBlock) =>
-    timeAlone(moment) ?? Math.max(...parts.map(({ answer }) => answer?.[ofBlock] ?? 0));
+  const latest = (/** @type {"startTime" | "endTime"} */ ofBlock) =>
+    Math.max(...parts.map(({ answer }) => answer?.[ofBlock] ?? 0));
   const loaded = question?.kind === "find" ? null : recording?.loaded || null;
-  const reach = Math.min(...parts.map(({ coverage }) => coverage.reach));
+  // A moment may have blocks and a time. Writes are listed from the blocks on, and breaks from the time on.
+  const from = question?.from
+    ? (timeAlone(question.from) ?? Math.max(question.from.time ?? 0, latest("startTime")))
+    : loaded;
+  const end = question?.to ? (question.to.time ?? latest("endTime")) : made;
+  const reach = Math.min(end, ...parts.map(({ coverage }) => coverage.reach));
+  const [reached, listed] = [recording?.reached || Infinity, recording?.breaks ?? []];
   return {
-    from: question?.from ? timeOf(question.from, "startTime") : loaded,
-    until: Math.min(question?.to ? timeOf(question.to, "endTime") : made, reach, recording?.reached || Infinity),
+    from,
+    until: Math.min(reach, reached),
     reach,
-    endsEarly: reach < (timeAlone(question?.to ?? question?.from) ?? 0),
+    endsEarly: reach < (timeAlone(question?.to ?? question?.from) ?? 0) || (!!recording && isBefore(from, reach)),
+    // A short lag is not listed, but it is a break too if it covers the whole period.
+    breaks: listed.length === 0 && isBefore(from, reached) ? [{ kind: "lag", from: reached, until: end }] : listed,
   };
 }
 
@@ -61,6 +72,6 @@ function periodOf({ question }, { from, until }) {
 export function subjectOf(parts, dates) {
   const [{ table, question, key, oneKey }] = parts;
   const filters = question?.filters.map(([name]) => name) ?? (key.length === 0 ? [] : [oneKey ? "key" : "prefix"]);
-  const period = dates.until === 0 ? "" : `, ${periodOf(parts[0], dates)} UTC`;
+  const period = isBefore(dates.from, dates.until) ? "" : `, ${periodOf(parts[0], dates)} UTC`;
   return `${table}${period}: ${resultOf(parts)}${filters.length > 0 ? ` (filtered by ${filters.join(", ")})` : ""}`;
 }

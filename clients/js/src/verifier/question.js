@@ -35,7 +35,9 @@ export const KINDS = ["added", "changed", "deleted", "expired", "erased"];
 export const KEY_FILTERS = ["key", "prefix", "from_key", "to_key"];
 
 const NUMBER = "(?:0|[1-9][0-9]{0,15})";
-const TOTALS = new RegExp(`^\\{"version":1,"blocks":(${NUMBER}),"entries":(${NUMBER}),"keys":(${NUMBER}),"shard":(${NUMBER}),"shards":(${NUMBER})\\}$`);
+const TOTALS = new RegExp(
+  `^\\{"version":1,"blocks":(${NUMBER}),"entries":(${NUMBER}),"keys":(${NUMBER}),"shard":(${NUMBER}),"shards":(${NUMBER})\\}$`,
+);
 const MOMENT = new RegExp(`^(${NUMBER}(?:\\.${NUMBER}){0,63})?(?:@(${NUMBER}))?$`);
 
 /** @type {(fields: Map<string, unknown>, name: string) => {text: string, heights?: number[], time?: number} | null} */
@@ -150,7 +152,7 @@ async function checkCount({ table, head, question, signers, threshold }, { start
   return { writes, signed };
 }
 
-/** @type {(context: Context, line: string, name: string) => Promise<[Proved | null, Proved]>} Null is the empty ledger. */
+/** @type {(context: import("./evidence.js").Context, line: string, name: string) => Promise<[Proved | null, Proved]>} Null is the empty ledger. */
 async function twoEntries({ head, signers, threshold, blocks }, line, name) {
   const receipts = lineWith(line, name).get(name);
   must(Array.isArray(receipts) && receipts.length === 2, `${name} is not a list of two`);
@@ -197,15 +199,25 @@ function totalsIn({ table: home, key, value }, { table, shard, shards }) {
 }
 
 /**
- * Each write brings a new key, or is a correction. So a part with all corrections need not show the new records.
- *
- * @type {(context: Context, period: Period, line: string, writes: Write[]) => Promise<Tally>}
+ * @param {import("./evidence.js").Context} context
+ * @param {Period} period
+ * @param {string} line
  */
-async function checkTotals(context, { start, end }, line, writes) {
+export async function totalsAround(context, { start, end }, line) {
   const [first, last] = (await twoEntries(context, line, "totals")).map((entry) =>
     entry ? totalsIn(entry, context) : { blocks: 1, entries: 0, keys: 0 },
   );
   must(first.blocks === start && last.blocks === end, "the totals are not those of the period's bounds");
+  return [first, last];
+}
+
+/**
+ * Each write brings a new key, or is a correction. So a part with all corrections need not show the new records.
+ *
+ * @type {(context: Context, period: Period, line: string, writes: Write[]) => Promise<Tally>}
+ */
+async function checkTotals(context, period, line, writes) {
+  const [first, last] = await totalsAround(context, period, line);
   const all = last.entries - first.entries;
   const corrections = all - (last.keys - first.keys);
   const shown = writes.filter(({ previous }) => previous).length;

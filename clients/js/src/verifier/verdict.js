@@ -134,7 +134,7 @@ function recorded([{ recording }], { retired, stolen }, dates) {
   if (!recording) {
     return claimOf([], [["old-format"], stolen]);
   }
-  const spans = recording.breaks.map(
+  const spans = dates.breaks.map(
     ({ kind, from, until }) =>
       `${from ? `from ${date(from)} ` : ""}until ${until ? date(until) : "now"} (${CAUSES[kind]})`,
   );

@@ -122,12 +122,13 @@ public final class AnswerWriter {
             throws IOException {
         writeRoot();
         boolean corrections = Corrections.areAskedBy(question);
+        long time = timeToReach(recording);
         for (int attempt = 1; attempt <= ATTEMPTS; ) {
-            long present = proved ? db.engine().totals().present(table) : size();
+            long present = attempt < ATTEMPTS ? present(time, admin) : size();
             Blocks period = period(size(), present);
             confirmRoot(period.end);
             // While the clock is behind the question's time, the totals themselves move its bound.
-            boolean totals = attempt < ATTEMPTS && recordTotals(period, admin);
+            boolean totals = attempt < ATTEMPTS && recordTotals(period, time, admin);
             if (isCounted()) {
                 long unused =
                         db.engine().count(table, period.start, period.end); // It may be pending, so it comes early.
@@ -163,7 +164,7 @@ public final class AnswerWriter {
         records(selected, count, head);
         if (totals) {
             var recorded = db.engine().totals();
-            receipts("totals", recorded.sequence(table, period.start), recorded.sequence(table, period.end), head);
+            part.receipts("totals", recorded.sequence(table, period.start), recorded.sequence(table, period.end), head);
         } else if (isProvable()) {
             roots(period, count, selected.writes(), head);
         }
@@ -177,13 +178,35 @@ public final class AnswerWriter {
         return proved && isCounted() && (question.filters().isEmpty() || question.filtersOnlyByKind());
     }
 
+    /** The time that this ledger must be shown to have reached. With shards, the file has the date of its oldest part. */
+    private long timeToReach(Recording recording) {
+        long start = question.from() == null
+                ? Math.min(request.toTime(), recording.loaded())
+                : Objects.requireNonNullElse(
+                        EvidenceQuestion.point(question.from()).micros(), 0L);
+        return Math.max(layout == null ? start : request.toTime(), Objects.requireNonNullElse(question.lastTime(), 0L));
+    }
+
+    /** The end of a question that names none. Recent totals serve again, unless they are too old and new ones can be written. */
+    private long present(long time, boolean admin) throws IOException {
+        if (question.to() != null || !isProvable()) {
+            return size();
+        }
+        long recent = db.engine().totals().present(table);
+        long size = size();
+        return recent < size
+                        && !part.reaches(recent, time)
+                        && db.engine().totals().record(table, size, size, admin)
+                ? size
+                : recent;
+    }
+
     /** Returns whether the part gets totals. */
-    private boolean recordTotals(Blocks period, boolean admin) throws IOException {
+    private boolean recordTotals(Blocks period, long time, boolean admin) throws IOException {
         if (isProvable() && period.end > 1) {
             return db.engine().totals().record(table, period.start, period.end, admin);
         }
-        Long time = question.lastTime();
-        if (time != null && db.block(size() - 1).timestamp() < time) {
+        if (period.end == size() && !part.reaches(period.end, time)) {
             // An idle ledger looks like an old copy. The block of these totals shows that it has reached the time.
             boolean unused = db.engine().totals().record(table, period.end, period.end, admin);
         }
@@ -305,15 +328,8 @@ public final class AnswerWriter {
                 .reduce((older, newer) -> newer.entries == older.entries ? newer : older)
                 .orElse(null);
         if (second != null) {
-            receipts("roots", first.sequence, second.sequence, head);
+            part.receipts("roots", first.sequence, second.sequence, head);
         }
-    }
-
-    private void receipts(String field, long older, long newer, Checkpoint head) throws IOException {
-        part.line(json -> {
-            json.writeFieldName(field);
-            json.writeRawValue("[" + part.receiptOrNull(older, head) + "," + part.receiptOrNull(newer, head) + "]");
-        });
     }
 
     /** The last root that was written before a bound, and the next ones. */

@@ -25,6 +25,7 @@ import io.blockdb.proof.StateQuestion;
 import io.blockdb.proof.StateSearch;
 import io.blockdb.proof.StateVerifier;
 import io.blockdb.proof.VerifierKey;
+import io.blockdb.proof.evidence.Totals;
 import io.blockdb.service.Recording;
 import java.security.MessageDigest;
 import java.util.ArrayList;
@@ -270,6 +271,7 @@ final class EvidencePartChecker {
     /** The proofs of state must find exactly the revisions that have receipts. */
     private Coverage completeness(List<Evidence.Revision> revisions, long end)
             throws MalformedException, ProofException {
+        Totals totals = beginning.tellsOfBreaks() && isNext("totals") ? totalsAt(end) : null;
         if (!isNext("state")) {
             return coverage.build(Coverage.Proves.NOTHING, end);
         }
@@ -285,7 +287,9 @@ final class EvidencePartChecker {
         long proved = end;
         while (question != null) {
             ProvedState page = statePage(question);
-            proved = Math.min(proved, page.root().blocks()); // Later blocks rest on the confirmation.
+            if (totals == null || page.root().entries() < totals.entries()) {
+                proved = Math.min(proved, page.root().blocks()); // Later blocks rest on the confirmation.
+            }
             for (ProvedRevision found : page.revisions()) {
                 require(
                         Arrays.equals(shown.remove(found.sequence()), found.key()),
@@ -295,6 +299,12 @@ final class EvidencePartChecker {
         }
         require(shown.isEmpty(), "the proof of state lacks an entry that has a receipt");
         return coverage.build(Coverage.Proves.WRITES, proved);
+    }
+
+    private Totals totalsAt(long end) throws MalformedException, ProofException {
+        ReceiptPair both = new ReceiptPair(this, beginning, "totals");
+        Totals unused = both.totalsAt(1, both.older);
+        return both.totalsAt(end, both.newer);
     }
 
     /** Reads and checks the next page of a proof of state. */

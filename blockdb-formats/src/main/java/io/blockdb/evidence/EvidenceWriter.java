@@ -138,6 +138,7 @@ public final class EvidenceWriter {
      *
      * @param checkpoints signs the ledger as it is. It is called after the proofs of state, so that it covers their roots
      * @param recording that of the table from its beginning, in all shards
+     * @param admin whether the caller may raise the level for totals
      */
     public byte[] write(
             Task<Checkpoint> checkpoints,
@@ -145,15 +146,20 @@ public final class EvidenceWriter {
             Hash page,
             long made,
             boolean complete,
-            Recording recording)
+            Recording recording,
+            boolean admin)
             throws IOException {
         Snapshot state = db.snapshot();
         List<Long> sequences = sequences(state);
         long end = state.height() + 1;
         StateRoot root = complete && state.isProved(selection.table()) ? confirmRoot(end) : null;
+        // The table has no entry after its root. If the part ends there, its bounds date the last proved block.
+        long known = root == null ? end : Math.min(end, root.blocks());
+        // The file has the date of its oldest part. So an idle shard must show that it has reached the present.
+        long time = !selection.oneKey() && db.shard().layout() != null ? made : Math.min(made, recording.loaded());
+        boolean totals = !reaches(known, time) && db.engine().totals().record(selection.table(), end, end, admin);
+        end = totals ? end : known;
         if (root != null) {
-            // The table has no entry after its root. If the part ends there, its bounds date the last proved block.
-            end = Math.min(end, root.blocks());
             proveState(selection.question(end));
         }
         Checkpoint head = checkpoints.run();
@@ -162,7 +168,16 @@ public final class EvidenceWriter {
         line(json -> RecordingLine.write(recording, json));
         revisions(sequences, head);
         names();
+        if (totals && root != null) {
+            receipts("totals", -1, db.engine().totals().sequence(selection.table(), end), head);
+        }
         return end(head, anchors);
+    }
+
+    /** Whether a part that ends before a block has a {@link Coverage#reach} of at least some time. */
+    boolean reaches(long end, long time) throws IOException {
+        return db.block(end - 1).timestamp() >= time
+                || (end <= db.snapshot().height() && db.block(end).timestamp() > time);
     }
 
     private List<Long> sequences(Snapshot state) throws IOException {
@@ -216,7 +231,15 @@ public final class EvidenceWriter {
         });
     }
 
-    String receiptOrNull(long sequence, Checkpoint head) throws IOException {
+    /** Adds the line that {@link ReceiptPair} reads. */
+    void receipts(String field, long older, long newer, Checkpoint head) throws IOException {
+        line(json -> {
+            json.writeFieldName(field);
+            json.writeRawValue("[" + receiptOrNull(older, head) + "," + receiptOrNull(newer, head) + "]");
+        });
+    }
+
+    private String receiptOrNull(long sequence, Checkpoint head) throws IOException {
         return sequence < 0 ? "null" : db.receipt(sequence, head).toJson();
     }
 

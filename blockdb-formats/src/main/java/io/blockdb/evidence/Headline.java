@@ -43,45 +43,67 @@ final class Headline {
         return answer != null && answer.question().kind() == EvidenceQuestion.Kind.FIND;
     }
 
-    private static long time(Answer answer, String moment, ToLongFunction<Answer.Period> ofBlock) {
-        return Objects.requireNonNullElse(
-                EvidenceQuestion.timeAlone(moment),
-                answer.periods().stream().mapToLong(ofBlock).max().orElseThrow());
+    private static long latest(Answer answer, ToLongFunction<Answer.Period> ofBlock) {
+        return answer.periods().stream().mapToLong(ofBlock).max().orElseThrow();
+    }
+
+    /** A moment may have blocks and a time. Writes are listed from the blocks on, and breaks from the time on. */
+    private static long start(Answer answer) {
+        String from = answer.question().from();
+        long time = Objects.requireNonNullElse(EvidenceQuestion.point(from).micros(), 0L);
+        return EvidenceQuestion.timeAlone(from) != null
+                ? time
+                : Math.max(time, latest(answer, Answer.Period::startTime));
     }
 
     @Nullable
     Long from() {
         if (answer != null && answer.question().from() != null) {
-            return time(answer, answer.question().from(), Answer.Period::startTime);
+            return start(answer);
         }
         return recording == null || recording.loaded() == 0 || isSearch() ? null : recording.loaded();
     }
 
-    /** The time that every ledger is shown to have reached. */
+    private long end() {
+        return answer == null || answer.question().to() == null
+                ? evidence.parts().get(0).beginning().made()
+                : Objects.requireNonNullElse(
+                        EvidenceQuestion.point(answer.question().to()).micros(),
+                        latest(answer, Answer.Period::endTime));
+    }
+
+    /** The time that every ledger is shown to have reached, up to the question's end. */
     long reach() {
         return evidence.parts().stream()
                 .mapToLong(part -> part.coverage().reach())
-                .min()
-                .orElseThrow();
+                .reduce(end(), Math::min);
     }
 
     long until() {
-        long asked = answer == null || answer.question().to() == null
-                ? evidence.parts().get(0).beginning().made()
-                : time(answer, answer.question().to(), Answer.Period::endTime);
-        long shown = Math.min(asked, reach());
-        return recording == null || recording.reached() == 0 ? shown : Math.min(shown, recording.reached());
+        return recording == null || recording.reached() == 0 ? reach() : Math.min(reach(), recording.reached());
     }
 
-    /** Whether a ledger ends before the last time that the question names, as an old copy does. */
+    /** Evidence that ends at such a time says nothing about the period. The time 0 is none. */
+    private boolean isBeforeStart(long time) {
+        return time == 0 || time < Objects.requireNonNullElse(from(), 0L);
+    }
+
+    /** Whether a ledger ends before the period's start, or before the last time that the question names, as an old copy does. */
     boolean endsEarly() {
         Long named = answer == null ? null : answer.question().lastTime();
-        return named != null && reach() < named;
+        return (named != null && reach() < named) || (recording != null && isBeforeStart(reach()));
+    }
+
+    /** The listed breaks. A short lag is not listed, but it is a break too if it covers the whole period. */
+    List<Recording.Span> breaks(Recording listed) {
+        return listed.breaks().isEmpty() && listed.reached() != 0 && isBeforeStart(listed.reached())
+                ? List.of(new Recording.Span(Recording.Kind.LAG, listed.reached(), end(), 0))
+                : listed.breaks();
     }
 
     String text() throws IOException {
         List<String> filters = filters();
-        return evidence.selection().table() + (until() == 0 ? "" : ", " + dates() + " UTC") + ": " + result()
+        return evidence.selection().table() + (isBeforeStart(until()) ? "" : ", " + dates() + " UTC") + ": " + result()
                 + (filters.isEmpty() ? "" : " (filtered by " + String.join(", ", filters) + ")");
     }
 

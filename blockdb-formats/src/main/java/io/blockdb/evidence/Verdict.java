@@ -176,12 +176,11 @@ public final class Verdict {
             finding.limit(Reason.OLD_FORMAT);
         } else {
             noteRetiredKeys(finding);
-            if (recording.breaks().isEmpty()) {
+            List<Recording.Span> breaks = dates.breaks(recording);
+            if (breaks.isEmpty()) {
                 finding.establish(Reason.UNBROKEN, origin(recording.source()), date(until()));
             } else {
-                finding.limit(
-                        Reason.BREAK,
-                        recording.breaks().stream().map(Verdict::span).collect(Collectors.joining(", and ")));
+                finding.limit(Reason.BREAK, breaks.stream().map(Verdict::span).collect(Collectors.joining(", and ")));
             }
         }
         noteStolenKeys(finding);

@@ -25,6 +25,7 @@ import io.blockdb.proof.StateProof;
 import io.blockdb.proof.StateQuestion;
 import io.blockdb.proof.VerifierKey;
 import io.blockdb.proof.keys.KeyList;
+import io.blockdb.service.Cut;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.service.Recording;
 import io.blockdb.testing.Program;
@@ -177,7 +178,8 @@ class VerdictTest {
                                 EvidencePage.current().hash(),
                                 db.snapshot().timeMicros(),
                                 true,
-                                recording),
+                                recording,
+                                admin),
                 UTF_8);
     }
 
@@ -342,6 +344,17 @@ class VerdictTest {
         put("a", "1200");
         String honest = changes(ReadPoint.NOW);
         Checkpoint head = db.checkpoint();
+        String older = forged(
+                honest,
+                ".*\"text\":\"130\".*",
+                "{\"record\":null,\"text\":null,\"salt\":null,\"receipt\":"
+                        + db.receipt(replaced, head).toJson() + ",\"erasure\":null}");
+        expect("stale-root", forged(older, "\\{\"state\".*\n.*", falselyConfirmed(old)), COUNTED);
+    }
+
+    /** The two lines of an old proof of state, with the signed lie that the table has not changed since. */
+    private String falselyConfirmed(StateProof old) throws Exception {
+        Checkpoint head = db.checkpoint();
         VerifierKey key = db.keys().get(0).key();
         KeyFiles files = KeyFiles.in(temp.resolve("db"), Options.defaults());
         long root = old.receipt().sequence();
@@ -351,16 +364,10 @@ class VerdictTest {
                 head.root(),
                 new StateConfirmation(root, head.treeSize()),
                 files.readIfKey(files.path(key.keyId())));
-        String state = new StateProof(db.receipt(root, lie), null, old.runs(), old.entries())
+        return new StateProof(db.receipt(root, lie), null, old.runs(), old.entries())
                         .withheld()
                         .toJson() + "\n"
                 + new GrowthProof(db.consistency(head.treeSize(), head.treeSize()), null).toJson();
-        String older = forged(
-                honest,
-                ".*\"text\":\"130\".*",
-                "{\"record\":null,\"text\":null,\"salt\":null,\"receipt\":"
-                        + db.receipt(replaced, head).toJson() + ",\"erasure\":null}");
-        expect("stale-root", forged(older, "\\{\"state\".*\n.*", state), COUNTED);
     }
 
     @ParameterizedTest
@@ -429,6 +436,71 @@ class VerdictTest {
                 List.of("complete"),
                 expect("breaks", history(), "OPEN [receipts] [writes, erasures] [break] [no-checkpoint]")
                         .unproved());
+    }
+
+    @Test
+    void noTickEndsBeforeItsStart() throws Exception {
+        long start = closing.micros();
+        String early = "OPEN [receipts] [early] [unbroken] [no-checkpoint]";
+        expect("no-date", forged(history(), "\"made\":\\d+", "\"made\":0"), early);
+        expect("made-before", forged(changes(ReadPoint.NOW), "\"made\":\\d+", "\"made\":" + (start - 1)), early);
+        recording = new Recording(Recording.Source.POSTGRESQL, 1, start - 60_000_000, List.of());
+        assertEquals(
+                "Open: pay: no change",
+                expect(
+                                "source-behind",
+                                changes(ReadPoint.NOW),
+                                "OPEN [receipts] [writes, erasures] [break] [no-checkpoint]")
+                        .headline());
+        recording = new Recording(Recording.Source.POSTGRESQL, start, start, List.of());
+        String loaded = history();
+        expect("root-before-the-load", loaded, TICK);
+        expect("root-before-the-load-alone", without(loaded, "totals"), early);
+    }
+
+    /** The server looks for breaks only between the times. */
+    @Test
+    void aMomentWithBlocksAndATimeClaimsNothingBeyondThatTime() throws Exception {
+        closing = ReadPoint.NOW.dated(new Cut(List.of(db.snapshot().height())), closing.micros());
+        put("a", "1200");
+        long time = later().micros();
+        put("a", "1300");
+        ReadPoint end = ReadPoint.NOW.dated(new Cut(List.of(db.snapshot().height())), time);
+        assertEquals(
+                "✓ pay, from 2026-03-31 13:00 until 2026-03-31 15:00 UTC: 1 changed",
+                expect("dated-blocks", changes(end), TICK).headline());
+    }
+
+    @Test
+    void anIdleShardDoesNotGiveTheFileAnOldDate() throws Exception {
+        records = new EvidenceSelection(PAY, false, new byte[0]);
+        openShards("shard");
+        admin = false;
+        assertTrue(expect("only-roots", ofAllShards(this::history), TICK).until() < closing.micros());
+        admin = true;
+        isOfThePresent("histories", this::history, TICK);
+        admin = false;
+        isOfThePresent("changes", () -> changes(ReadPoint.NOW), TICK);
+        isOfThePresent("filtered", () -> answer(Kind.DIFF, Map.of("prefix", "YQ==")), FILTERED);
+    }
+
+    private void isOfThePresent(String name, Callable<String> part, String expected) throws Exception {
+        now = now.plusSeconds(1);
+        assertTrue(expect(name, ofAllShards(part), expected).until() >= now.toEpochMilli() * 1000 - 1, name);
+    }
+
+    @Test
+    void totalsDoNotProveAHistoryFromAnOlderRoot() throws Exception {
+        StateProof old = db.provedTables().prove(records.question(db.snapshot().height() + 1), 9);
+        put("a", "1200");
+        db.provedTables().build(PAY, (done, total) -> {});
+        long loaded = later().micros();
+        recording = new Recording(Recording.Source.POSTGRESQL, loaded, loaded, List.of());
+        String lacking = forged(history(), ".*\"text\":\"1200\".*\n", "");
+        expect(
+                "stale-history",
+                forged(lacking, "\\{\"state\".*\n.*", falselyConfirmed(old)),
+                "OPEN [receipts] [early] [unbroken] [no-checkpoint]");
     }
 
     @Test

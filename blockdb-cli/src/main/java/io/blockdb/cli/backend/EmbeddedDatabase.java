@@ -240,7 +240,8 @@ public final class EmbeddedDatabase implements Database, Maintenance, Replica {
                         page.hash(),
                         made,
                         complete,
-                        new LocalStore(this).recording(selection.table(), null, ReadPoint.NOW))
+                        new LocalStore(this).recording(selection.table(), null, ReadPoint.NOW),
+                        true)
                 : writer.write(db.checkpoint(), anchors, page.hash(), made, complete);
         return page.around(List.of(part));
     }

@@ -255,7 +255,7 @@ public final class EvidenceCommand extends BaseCommand {
             return ExitCode.NO;
         }
         EvidenceSelection selection = changed == null ? asked : changed.cover();
-        byte[] bytes = source.signing(db -> {
+        byte[] bytes = source.signing(db -> PendingCount.repeat(() -> {
             if (db instanceof RemoteDatabase server) {
                 return fetch(
                         server,
@@ -272,7 +272,7 @@ public final class EvidenceCommand extends BaseCommand {
                             selection,
                             !withoutCompleteness,
                             format == null);
-        });
+        }));
         Evidence evidence = checked(bytes, selection, null);
         if (changed != null && !confirmed(new EvidenceRows(evidence), changed.count())) {
             messages().note("no file was written");

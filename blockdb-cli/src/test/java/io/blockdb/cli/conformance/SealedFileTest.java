@@ -78,7 +78,13 @@ final class SealedFileTest {
                     1 << 20);
             String data = new String(
                     writer.write(
-                            db::checkpoint, List.of(), EvidencePage.current().hash(), 1, true, ClosedBooks.UNBROKEN),
+                            db::checkpoint,
+                            List.of(),
+                            EvidencePage.current().hash(),
+                            1,
+                            true,
+                            ClosedBooks.UNBROKEN,
+                            true),
                     UTF_8);
             Checkpoint head = db.checkpoint();
             String lines = data.substring(0, data.indexOf("{\"seal\""));

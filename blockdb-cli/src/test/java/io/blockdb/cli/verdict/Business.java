@@ -107,6 +107,7 @@ final class Business {
             followed = Model.now();
             owner.must("follow " + postgres.url() + " --once" + options);
             Interval run = Interval.since(followed);
+            model.runs.add(run);
             inLog.forEach(change -> change.arrived = run);
             inLog.clear();
         }

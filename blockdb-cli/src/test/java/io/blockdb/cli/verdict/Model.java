@@ -20,6 +20,9 @@ final class Model {
     /** The times in which an honest file may tell of a break. */
     final List<Interval> breaks = new ArrayList<>();
 
+    /** When a follower has read the source. Nothing is known about a period without that. */
+    final List<Interval> runs = new ArrayList<>();
+
     /** Something has happened between these two times, in microseconds. */
     record Interval(long after, long before) {
         static Interval since(long after) {
@@ -94,6 +97,8 @@ final class Model {
     }
 
     boolean isUnbroken(Question question) {
-        return breaks.stream().noneMatch(each -> each.touches(question.from(), question.endOr(Long.MAX_VALUE)));
+        long end = question.endOr(Long.MAX_VALUE);
+        return breaks.stream().noneMatch(each -> each.touches(question.from(), end))
+                && (runs.isEmpty() || runs.stream().anyMatch(each -> each.isIn(question.from(), end)));
     }
 }

@@ -279,12 +279,10 @@ final class VerdictModelTest {
                     found.hasTick() && found.word("not_rewritten").equals("proved"),
                     question,
                     found);
-            // Without an end, the date is that of the shard that has been idle longest.
             require(
                     "4: its date covers all that has arrived",
-                    (owner.hasShards() && question.to() == 0)
-                            || model.made(question, found.until())
-                                    .containsAll(model.written(question, question.endOr(Long.MAX_VALUE))),
+                    model.made(question, found.until())
+                            .containsAll(model.written(question, question.endOr(Long.MAX_VALUE))),
                     question,
                     found);
         }
@@ -324,6 +322,11 @@ final class VerdictModelTest {
 
     private Finding check(Question question, Path file, Bringing bringing) throws Exception {
         Finding found = auditor.check(file, bringing);
+        require(
+                "1: no tick ends before its start",
+                !found.hasTick() || found.until() >= question.from(),
+                question,
+                found);
         if (found.word("complete").equals("proved")
                 && found.word("not_rewritten").equals("proved")) {
             require("1: proved implies the ledger's writes", isTrue(question, found, found.until()), question, found);

@@ -73,6 +73,7 @@ public final class EvidenceFiles {
                 long made,
                 boolean complete,
                 Recording recording,
+                boolean admin,
                 int bytesMax)
                 throws IOException;
 
@@ -115,13 +116,14 @@ public final class EvidenceFiles {
                         : holder.partWithoutCompleteness(selection, rights, hash, made, left));
         Task<byte[]> newest = () -> {
             Recording recording = node.store().recording(selection.table(), null, ReadPoint.NOW);
+            boolean admin = guard.now().isAdmin();
             return collect(
                     guard,
                     selection,
                     rights,
                     only,
                     left -> holder -> holder.partWithBreaks(
-                            selection, rights, Hash.parse(hash), made, complete, recording, left));
+                            selection, rights, Hash.parse(hash), made, complete, recording, admin, left));
         };
         return withBreaks ? newestServed(newest, older) : older.run();
     }
@@ -251,12 +253,13 @@ public final class EvidenceFiles {
                 long made,
                 boolean complete,
                 Recording recording,
+                boolean admin,
                 int bytesMax)
                 throws IOException {
             return inTurn(
                     selection.table(),
                     (ledger, anchored) -> new EvidenceWriter(ledger, ledger::cosigned, selection, rights, bytesMax)
-                            .write(ledger::cosignedCheckpoint, anchored, page, made, complete, recording));
+                            .write(ledger::cosignedCheckpoint, anchored, page, made, complete, recording, admin));
         }
 
         @Override

@@ -55,7 +55,7 @@ class EvidenceBrowserTest {
         EvidenceSelection all = new EvidenceSelection(TABLE, false, new byte[0]);
         byte[] part = new EvidenceWriter(
                         () -> db, EvidenceWriter.Cosigners.NONE, all, EvidenceRights.EVERYTHING, 1 << 20)
-                .write(db::checkpoint, List.of(), page, db.snapshot().timeMicros(), true, UNBROKEN);
+                .write(db::checkpoint, List.of(), page, db.snapshot().timeMicros(), true, UNBROKEN, true);
         return new String(EvidencePage.current().around(List.of(part)), StandardCharsets.UTF_8) + addedToPage;
     }
 

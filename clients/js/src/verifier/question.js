@@ -274,7 +274,9 @@ async function checkStates(context, { start, end }, records, lines) {
 
 /** @type {(context: Context, period: Period, tally: Tally, pages: ProvedPage[], listsAll: boolean) => boolean} */
 function provesAnswer({ version, question }, { start, end }, { proves, blocks, entries }, pages, listsAll) {
-  const knowsRows = question.filters.length === 0 || (version < 4 ? listsAll : !!kindsOf({ version, question }));
+  // A proof of the writes says nothing about an answer that has only erasures and expiries.
+  const asksForWrites = !!kindsOf({ version, question })?.some((kind) => kind !== "erased" && kind !== "expired");
+  const knowsRows = question.filters.length === 0 || (version < 4 ? listsAll : asksForWrites);
   // An idle table gets no new root. Its old one fits, but says nothing about later blocks.
   const reaches = blocks >= end || (!question.to && blocks > start);
   // Otherwise a page rests on the signers' word that the table has not changed since its root.

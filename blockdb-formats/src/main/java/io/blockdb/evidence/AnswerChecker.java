@@ -143,9 +143,7 @@ final class AnswerChecker {
 
     /** How far the lines that were read prove the answer. */
     Coverage coverage() {
-        boolean knowsRows = question.filters().isEmpty()
-                || beginning.appliesKind()
-                || (!beginning.tellsOfBreaks() && listedWrites() == writes.size());
+        boolean knowsRows = beginning.tellsOfBreaks() ? question.isAnsweredByWrites() : listedWrites() == writes.size();
         // An idle table gets no new root. Its old one fits, but says nothing about later blocks.
         boolean reaches = laterBlocks >= end || (question.to() == null && laterBlocks > start);
         return proves != Coverage.Proves.NOTHING && knowsRows && reaches && statesHaveRoots

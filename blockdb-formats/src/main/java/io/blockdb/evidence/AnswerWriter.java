@@ -175,7 +175,7 @@ public final class AnswerWriter {
     }
 
     private boolean isProvable() {
-        return proved && isCounted() && (question.filters().isEmpty() || question.filtersOnlyByKind());
+        return proved && isCounted() && question.isAnsweredByWrites();
     }
 
     /** The time that this ledger must be shown to have reached. With shards, the file has the date of its oldest part. */

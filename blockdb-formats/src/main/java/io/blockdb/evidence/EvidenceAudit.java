@@ -85,15 +85,17 @@ public final class EvidenceAudit {
 
     /** A file of version 1 or 2 has no layout. So a shard that lacks a record could answer in place of the one that has it. */
     private boolean partsAreOfTheirShards() throws IOException {
-        Entry entry = ledgers.size() == 1
-                ? null
-                : Task.await(ledgers.get(0).read(ReadPoint.NOW))
-                        .get(ShardLayout.TABLE, ShardsTable.key(), EntryDetail.VALUE);
+        Entry entry = Task.await(ledgers.get(0).read(ReadPoint.NOW))
+                .get(ShardLayout.TABLE, ShardsTable.key(), EntryDetail.VALUE);
         if (entry == null) {
             return true;
         }
         ShardLayout layout =
                 ShardsTable.parse(Objects.requireNonNull(entry.revision().value()));
+        if (layout.count() != ledgers.size()) {
+            findings.differs("this ledger is one of " + layout.count() + " shards, but the file has " + ledgers.size());
+            return false;
+        }
         for (Evidence.Part part : evidence.parts()) {
             int shard = part.beginning().shard();
             LedgerId found = part.beginning().head().origin().ledgerId();

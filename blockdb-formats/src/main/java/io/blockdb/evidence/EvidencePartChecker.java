@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.base.Hash;
 import io.blockdb.base.TableName;
-import io.blockdb.db.DiffQuery;
+import io.blockdb.db.RecordChange;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.CheckpointVerifier;
 import io.blockdb.proof.ConsistencyProof;
@@ -38,6 +38,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -121,7 +122,8 @@ final class EvidencePartChecker {
         }
         try {
             if (version == EvidenceWriter.VERSION && question != null && question.filtersOnlyByKind()) {
-                DiffQuery unused = question.diff(); // Refuses an unknown kind.
+                // Refuses an unknown kind, and also an empty one, which a question on the command line may have.
+                Stream.of(question.text("kind").split(",", -1)).forEach(RecordChange.Kind::parse);
             }
             EvidenceSelection selection = new EvidenceSelection(TableName.of(table), oneKey, key);
             return new Evidence.Beginning(

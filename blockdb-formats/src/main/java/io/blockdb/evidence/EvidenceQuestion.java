@@ -226,6 +226,15 @@ public record EvidenceQuestion(
         return kind != Kind.FIND && filters.size() == 1 && filters.get(0).name.equals("kind");
     }
 
+    /** Whether a proof of the writes proves the answer. It says nothing about one that has only erasures and expiries. */
+    boolean isAnsweredByWrites() {
+        return filters.isEmpty()
+                || (filtersOnlyByKind()
+                        && kinds(text("kind"))
+                                .anyMatch(
+                                        each -> each != RecordChange.Kind.ERASED && each != RecordChange.Kind.EXPIRED));
+    }
+
     /** Whether another question selects the same rows. Sums and groups select none. */
     public boolean selectsAs(EvidenceQuestion other) {
         return equals(new EvidenceQuestion(other.table, other.kind, other.from, other.to, other.filters, sum, groupBy));

@@ -305,6 +305,7 @@ class EvidenceAuditTest {
                     .differences()
                     .toString();
             assertTrue(found.contains("the ledger of shard 1 differs"), found);
+            fails("one of 2 shards", forged(history(key), "\"shards\":2", "\"shards\":1"));
         }
     }
 

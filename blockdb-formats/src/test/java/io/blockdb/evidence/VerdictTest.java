@@ -397,6 +397,9 @@ class VerdictTest {
                 "filter-added",
                 forged(answer(Kind.DIFF, Map.of("kind", "changed")), "\"kind\":\"changed\"", "\"author\":\"/ann\""),
                 FILTERED);
+        String changed = answer(Kind.DIFF, Map.of("kind", "changed"));
+        expect("only-erasures", forged(changed, "\"changed\"", "\"expired,erased\""), FILTERED);
+        refused("no-kind", forged(changed, "\"changed\"", "\",\""), "the data was changed");
         expect("find", answer(Kind.FIND, Map.of()), FILTERED.replace("counted", "sealed"));
         rights = new EvidenceRights(false, true, "");
         expect("withheld", changes(ReadPoint.NOW), TICK.replace("TICK [receipts]", "OPEN [withheld]"));

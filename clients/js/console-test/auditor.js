@@ -65,9 +65,17 @@ test("check.html takes a file, keys and checkpoints from the disk, and makes no 
   assert.match(await verdict("honest", "closing"), /^This could not be checked: .* needs a consistency proof/);
   assert.match(await verdict("honest", "closing", "growth"), /Not rewritten open .* agrees with your checkpoint/);
   assert.match(await verdict("honest", "closing", "growth", "live"), /Not rewritten proved/);
+  const notices = page.locator("#result .notice");
+  assert.equal(await notices.count(), 0);
+  const cosignature = `\u2014 witness.example ${Buffer.alloc(76).toString("base64")}\n`;
+  await writeFile(at("cosigned"), `${(await run("db", "checkpoint")).trim()}\n${cosignature}`);
+  assert.match(await verdict("honest", "growth", "cosigned"), /Not rewritten proved/);
+  assert.match((await notices.allInnerTexts()).join(), /growth was not used.*In cosigned, .* checks no witnesses/);
   await mustBeAccessible(page, "check.html");
+  await writeFile(at("witnesses"), `witness.example+01234567+${Buffer.alloc(33, 4).toString("base64")}`);
+  assert.match(await drop("witnesses"), /^This could not be checked: witnesses cannot be used here/);
   assert.match(await drop("other-keys"), /would replace your keys/);
-  assert.match(await verdict("honest", "other-shard", "live"), /Not rewritten proved/);
+  assert.match(await verdict("honest", "other-shard", "live"), /^Not valid: your checkpoint belongs to another ledger/);
   assert.match(await verdict("honest", "other-shard"), /^Not valid: your checkpoint belongs to another ledger/);
   assert.match(await verdict("prepared", "live"), /^Not valid: the file contradicts your checkpoint/);
   assert.match(await verdict("edited"), /^Not valid: /);

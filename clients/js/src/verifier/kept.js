@@ -12,7 +12,7 @@ import { growsInto } from "./tree.js";
  */
 
 /**
- * Returns, for each head, how many of its blocks agree with a kept checkpoint. Throws Refused if one belongs to another history,
+ * Returns, for each head, how many of its blocks agree with a kept checkpoint. Throws Refused if one belongs to another ledger or history,
  * and Unreadable if its consistency proof is missing.
  *
  * @param {Checkpoint[]} heads checked, and one for each ledger
@@ -23,15 +23,13 @@ import { growsInto } from "./tree.js";
 export async function compareKept(heads, { checkpoints, proofs }, signers, threshold) {
   const covered = heads.map(() => 0);
   const withoutEnds = signers.map((keys) => keys.map((key) => ({ ...key, end: undefined })));
-  // A reader may give those of all shards, and the file of one record has only one shard.
-  const own = checkpoints.filter(({ origin }) => heads.some((head) => head.origin === origin));
-  must(
-    own.length > 0 || checkpoints.length === 0,
-    `your checkpoint belongs to another ledger, ${checkpoints[0]?.origin}`,
-  );
-  for (const checkpoint of own) {
+  for (const checkpoint of checkpoints) {
     const yours = `your checkpoint of block ${checkpoint.size - 1}`;
     const at = heads.findIndex(({ origin }) => origin === checkpoint.origin);
+    must(
+      at >= 0,
+      `your checkpoint belongs to another ledger, ${checkpoint.origin}. Give only those of ${heads.map(({ origin }) => origin).join(", ")}`,
+    );
     const isOlder = checkpoint.size <= heads[at].size;
     // The file's own checkpoint vouches for an older one, whoever has signed that.
     await checkSignatures(checkpoint, isOlder ? withoutEnds : signers, threshold).catch((problem) => {

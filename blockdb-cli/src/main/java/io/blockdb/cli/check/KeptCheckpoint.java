@@ -9,6 +9,7 @@ import io.blockdb.text.CountFormat;
 import io.blockdb.text.Text;
 import io.blockdb.text.UsageException;
 import java.util.List;
+import java.util.stream.Collectors;
 
 /**
  * A checkpoint that the user has kept, to compare a receipt or an evidence file with.
@@ -29,7 +30,10 @@ record KeptCheckpoint(String name, Checkpoint checkpoint, List<GrowthProof> proo
                 .findFirst()
                 .orElseThrow(() -> new ProofException(
                         ProofException.Step.CONSISTENCY,
-                        name + " belongs to another ledger, '" + checkpoint.origin() + "'"));
+                        name + " belongs to another ledger, '" + checkpoint.origin() + "'. Give only checkpoints of "
+                                + heads.stream()
+                                        .map(each -> each.origin().toString())
+                                        .collect(Collectors.joining(", "))));
         CheckpointVerifier trusted = keyring.of(head.origin().ledgerId());
         if (head.treeSize() == checkpoint.treeSize() && !head.root().equals(checkpoint.root())) {
             throw new ProofException(

@@ -44,6 +44,12 @@ const isKept = (/** @type {string} */ text) => isGrowth(text) || savedNotes(text
 /** @param {string} text A key begins with neither a brace nor a tag. */
 const isProof = (text) => /^[>\s]*[{<]/.test(text);
 
+/** @param {string} text A policy, the key of a witness, which has type 4, or the certificates of time stamps. */
+const namesEndorsers = (text) =>
+  !isProof(text) && /^\s*(witness|quorum) |\+[0-9a-f]{8}\+B[A-P]\S{42}|BEGIN CERTIFICATE/m.test(text);
+const NO_WITNESSES =
+  "This page checks no witnesses and no time stamps: run 'blockdb-cli check' with --witnesses or --stamp-ca";
+
 /** @param {unknown} [view] */
 function show(view) {
   turn++;
@@ -123,6 +129,10 @@ async function take(files, put) {
       }
       texts.push([savedText(new Uint8Array(await file.arrayBuffer())), file.name]);
     }
+    const endorsers = texts.find(([text]) => namesEndorsers(text));
+    if (endorsers) {
+      throw new Unreadable(`${endorsers[1]} cannot be used here. ${NO_WITNESSES}`);
+    }
     // Otherwise the verdict on the last one would seem to be about all.
     const others = texts.filter(([text]) => !isKept(text));
     if (new Set(others.map(([text]) => isProof(text))).size < others.length) {
@@ -162,7 +172,28 @@ function keysChanged() {
   }
 }
 
-async function checked() {
+/** @typedef {{size: number}[]} Link two states of a ledger that a check has compared */
+
+/**
+ * Names what the reader has given, and the check has not used.
+ *
+ * @param {Link[]} links
+ */
+function unusedOf(links) {
+  const isUsed = (/** @type {{from: number, to: number}} */ { from, to }) =>
+    links.some(([one, other]) => from === Math.min(one.size, other.size) && to === Math.max(one.size, other.size));
+  return [...keptFiles.values()].flatMap(({ name, proofs, checkpoints }) => {
+    if (proofs.length > 0 && !proofs.some(isUsed)) {
+      return html`<p class="notice">${stored(name)} was not used: it links this file to none of your checkpoints or retired keys.</p>`;
+    }
+    return checkpoints.some(({ origin, signatures }) => signatures.some((line) => line.name !== origin))
+      ? html`<p class="notice">In ${stored(name)}, only the ledger’s own signatures were checked. ${NO_WITNESSES}.</p>`
+      : [];
+  });
+}
+
+/** @param {Link[]} links gets what the check compares */
+async function checked(links) {
   const text = evidenceFile || proofField.value;
   if (text.trim() === "") {
     throw new Unreadable("there is no file yet. Choose one, or paste a receipt");
@@ -174,10 +205,19 @@ async function checked() {
   const given = await trusted().catch((problem) => {
     throw new Unreadable(problem.message);
   });
-  const signers = forThePast(given, { proofs: async () => kept.proofs, unproved });
+  const signers = forThePast(given, {
+    proofs: async (checkpoint, end) => {
+      links.push([checkpoint, end]);
+      return kept.proofs;
+    },
+    unproved,
+  });
+  const noteLinks = (/** @type {{origin: string, size: number}} */ head) =>
+    links.push(...kept.checkpoints.filter(({ origin }) => origin === head.origin).map((own) => [own, head]));
   const needed = Number(threshold.value);
   if (isHtml(text)) {
     const evidence = await checkEvidence(text, signers, needed, kept);
+    evidence.parts.map(({ head }) => head).forEach(noteLinks);
     const isKnown = part("known-pages").getAttribute("content")?.split(" ").includes(evidence.page);
     return reportOf(evidence, evidence.foundPage !== evidence.page ? "changed" : isKnown ? "release" : "foreign");
   }
@@ -191,6 +231,7 @@ async function checked() {
     return transactionOf(await checkBundle(json, signers, needed), doubtOf(unproved));
   }
   const receipt = await checkReceipt(json, signers, needed);
+  noteLinks(receipt.checkpoint);
   const [agreement] = agreementOf(await compareKept([receipt.checkpoint], kept, signers, needed));
   return receiptOf(receipt, doubtOf(unproved), agreement);
 }
@@ -224,7 +265,12 @@ function doubtOf(unproved) {
 async function check() {
   show(html`<p class="row soft" role="status"><span class="spinner"></span>Checking the proofs…</p>`);
   const own = turn;
-  const view = await checked().catch((problem) => failureOf(problem, "h2"));
+  /** @type {Link[]} */
+  const links = [];
+  const view = await checked(links).then(
+    (found) => [unusedOf(links), found],
+    (problem) => failureOf(problem, "h2"),
+  );
   if (own === turn) {
     show(view);
     result.focus({ preventScroll: true });

@@ -279,9 +279,10 @@ final class VerdictModelTest {
                     found.hasTick() && found.word("not_rewritten").equals("proved"),
                     question,
                     found);
+            // A follower that lags brings changes from before the start.
             require(
                     "4: its date covers all that has arrived",
-                    model.made(question, found.until())
+                    model.made(new Question(question.form(), 0, 0), found.until())
                             .containsAll(model.written(question, question.endOr(Long.MAX_VALUE))),
                     question,
                     found);

@@ -184,10 +184,10 @@ function unusedOf(links) {
     links.some(([one, other]) => from === Math.min(one.size, other.size) && to === Math.max(one.size, other.size));
   return [...keptFiles.values()].flatMap(({ name, proofs, checkpoints }) => {
     if (proofs.length > 0 && !proofs.some(isUsed)) {
-      return html`<p class="notice">${stored(name)} was not used: it links this file to none of your checkpoints or retired keys.</p>`;
+      return html`<p class="notice"><span>${stored(name)} was not used: it links this file to none of your checkpoints or retired keys.</span></p>`;
     }
     return checkpoints.some(({ origin, signatures }) => signatures.some((line) => line.name !== origin))
-      ? html`<p class="notice">In ${stored(name)}, only the ledger’s own signatures were checked. ${NO_WITNESSES}.</p>`
+      ? html`<p class="notice"><span>In ${stored(name)}, only the ledger’s own signatures were checked. ${NO_WITNESSES}.</span></p>`
       : [];
   });
 }

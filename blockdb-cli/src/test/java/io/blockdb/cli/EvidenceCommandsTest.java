@@ -47,7 +47,7 @@ class EvidenceCommandsTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aBackupCopyOrAStoppedMemberGetsNoRoot(boolean member) throws IOException {
-        cli = new CliHarness(temp);
+        cli = new CliHarness(temp).set("HOME", temp.toString());
         String live = "-d " + temp.resolve("live") + " ";
         String copy = member ? live : "-d " + temp.resolve("copy") + " ";
         says(ExitCode.DONE, "", live + "table create pay --policy versioned --proved");

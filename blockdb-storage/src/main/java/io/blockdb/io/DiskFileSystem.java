@@ -84,7 +84,8 @@ public final class DiskFileSystem implements FileSystem {
     @Override
     public void copyAccess(Path from, Path to) throws IOException {
         if (!Windows.IS_HOST) {
-            for (String name : List.of("posix:owner", "posix:group", "posix:permissions")) {
+            // The owner comes last, because only root can change it.
+            for (String name : List.of("posix:group", "posix:permissions", "posix:owner")) {
                 Object wanted = Files.getAttribute(from, name);
                 if (!wanted.equals(Files.getAttribute(to, name))) {
                     Files.setAttribute(to, name, wanted);

@@ -96,9 +96,14 @@ final class SegmentPool implements AutoCloseable {
     void follow(long number) throws IOException {
         if (number != last) {
             last = number;
-            for (long each : open.keySet()) {
-                retire(each);
-            }
+            retireAll();
+        }
+    }
+
+    /** Makes later reads open their files again. */
+    synchronized void retireAll() throws IOException {
+        for (long each : open.keySet()) {
+            retire(each);
         }
     }
 

@@ -8,6 +8,7 @@ import io.blockdb.io.ReadableFile;
 import io.blockdb.io.WritableFile;
 import io.blockdb.segments.FrameIndexFile;
 import io.blockdb.segments.SegmentFile;
+import io.blockdb.segments.SegmentReplacement;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -191,6 +192,7 @@ public final class SegmentRepairPlan {
         }
         try (WritableFile out = fileSystem.create(temporary)) {
             if (there && !foreign) {
+                SegmentReplacement.keepAccess(fileSystem, file, temporary);
                 copyRange(
                         fileSystem,
                         file,

@@ -51,6 +51,22 @@ public final class PackingGate {
 
     private synchronized void release(long segment) {
         wanted.remove(Long.valueOf(segment));
+        notifyAll();
+    }
+
+    /** Waits until nobody keeps packing out of a segment. */
+    public synchronized void awaitFree(long segment) {
+        boolean interrupted = false;
+        while (wanted.contains(segment)) {
+            try {
+                wait();
+            } catch (InterruptedException e) {
+                interrupted = true;
+            }
+        }
+        if (interrupted) {
+            Thread.currentThread().interrupt();
+        }
     }
 
     /** Takes a segment for packing until {@link #leave}. Returns false if others have it. */

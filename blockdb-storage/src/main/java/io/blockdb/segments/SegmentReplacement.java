@@ -4,6 +4,7 @@ import io.blockdb.base.CorruptionException;
 import io.blockdb.io.FileSystem;
 import io.blockdb.io.WritableFile;
 import java.io.IOException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
@@ -36,6 +37,23 @@ public final class SegmentReplacement {
         this.old = segment.resolveSibling(segment.getFileName() + "-old");
     }
 
+    /**
+     * Whether the segment is a symbolic link, and so must not be replaced. Copies of the directory may link to the same file, and nothing
+     * counts them. Overwriting that file would destroy them, and leaving it behind would hide its values from erasures.
+     */
+    public boolean isSymbolicLink() throws IOException {
+        return fileSystem.linkTarget(segment) != null;
+    }
+
+    /** Gives a new file the owner and rights of the segment. Otherwise the server could not erase in a file that root has written. */
+    public static void keepAccess(FileSystem fileSystem, Path segment, Path fresh) throws IOException {
+        try {
+            fileSystem.copyAccess(segment, fresh);
+        } catch (FileSystemException onlyRootChangesOwners) {
+            fileSystem.limitAccess(fresh, segment);
+        }
+    }
+
     /** What the new file has. */
     @FunctionalInterface
     public interface Content {
@@ -54,7 +72,11 @@ public final class SegmentReplacement {
         if (SegmentFile.hasDamagedLayout(fileSystem, segment)) {
             throw new CorruptionException(segment.toString(), 0, 0, "the file is damaged. Run 'verify --repair'");
         }
+        // Without the right to write, removeCopies could overwrite neither the old file nor a new one with the same
+        // rights.
+        fileSystem.openForWriting(segment).close();
         try (WritableFile out = fileSystem.create(fresh)) {
+            keepAccess(fileSystem, segment, fresh);
             // A crash must not lose the name of a file that has values.
             fileSystem.syncDirectory(directory);
             if (content.write(out) > lengthMax) {

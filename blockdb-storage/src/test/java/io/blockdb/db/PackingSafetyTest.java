@@ -24,6 +24,7 @@ import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -31,6 +32,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicLong;
@@ -290,9 +292,6 @@ class PackingSafetyTest {
             });
             db.pack();
             db.awaitErased(erasure.get());
-            assertFalse(packed(db).isPacked(1));
-            assertGone(disk, traces);
-            db.pack();
             assertTrue(packed(db).isPacked(1));
             assertGone(disk, traces);
             assertVerifies(db);
@@ -322,6 +321,80 @@ class PackingSafetyTest {
             assertTrue(db.duties().stream()
                     .anyMatch(duty -> String.valueOf(duty.problem())
                             .contains("stays unpacked. Run 'verify': ledger/0000000002.seg")));
+        }
+    }
+
+    @Test
+    void aCallNamesADamagedSegmentAndPacksTheOthers() throws IOException {
+        try (BlockDb db = filled(disk, 3)) {
+            disk.corrupt(segment(2), 5_000, 1);
+            assertTrue(assertThrows(IOException.class, db::pack).getMessage().contains("0000000002.seg"));
+            assertTrue(packed(db).isPacked(3));
+        }
+    }
+
+    @Test
+    @Tag("posix")
+    void aSymbolicLinkIsNeitherPackedNorThinned(@TempDir Path directory) throws IOException {
+        root = directory.resolve("data");
+        Options options = options(Environment.system().fileSystem()).withSegmentSize(400_000);
+        try (BlockDb db = BlockDb.open(root, options)) {
+            db.createTable(PEOPLE, TablePolicy.VERSIONED, true);
+            db.retention().eraseAfter(PEOPLE, Duration.ofHours(1), "");
+            byte[] noise = new byte[50_000];
+            for (int i = 0; !Files.exists(segment(3)); i++) {
+                random.nextBytes(noise);
+                db.put(PEOPLE, bytes("scan-" + i), bytes(HexFormat.of().formatHex(noise)));
+            }
+        }
+        Path cold = Files.move(segment(1), directory.resolve("cold.seg"));
+        Files.createSymbolicLink(segment(1), cold);
+        byte[] before = Files.readAllBytes(cold);
+        try (BlockDb db = BlockDb.open(root, options)) {
+            assertTrue(assertThrows(IOException.class, db::pack).getMessage().contains("symbolic link"));
+            assertArrayEquals(before, Files.readAllBytes(cold));
+            assertTrue(packed(db).isPacked(2));
+            time.addAndGet(EngineFixture.DAY);
+            db.retention().eraseDue();
+            assertTrue(Files.size(segment(2)) < 5_000);
+            assertEquals(before.length, Files.size(cold));
+            assertFalse(Arrays.equals(before, Files.readAllBytes(cold)));
+            assertVerifies(db);
+        }
+    }
+
+    @Test
+    @Tag("posix")
+    void aPackedFileKeepsItsOwnerAndRights(@TempDir Path directory) throws IOException {
+        root = directory;
+        try (BlockDb db = filled(Environment.system().fileSystem(), 1)) {
+            Files.setAttribute(segment(1), "unix:mode", 0660);
+            if (System.getProperty("user.name").equals("root")) {
+                Files.setAttribute(segment(1), "unix:uid", 999);
+                Files.setAttribute(segment(1), "unix:gid", 998);
+            }
+            Map<String, Object> before = Files.readAttributes(segment(1), "unix:uid,gid,mode");
+            db.pack();
+            assertTrue(packed(db).isPacked(1));
+            assertEquals(before, Files.readAttributes(segment(1), "unix:uid,gid,mode"));
+        }
+    }
+
+    @Test
+    @Tag("posix")
+    void aReaderGetsNoErasedValueFromAnOldFileThatAHardLinkKeeps(@TempDir Path directory) throws IOException {
+        root = directory.resolve("data");
+        Options options = options(Environment.system().fileSystem());
+        filled(Environment.system().fileSystem(), 1).close();
+        Files.createLink(directory.resolve("snapshot.seg"), segment(1));
+        try (BlockDb reader = BlockDb.open(root, options.withReadOnly(true))) {
+            assertArrayEquals(value("ana"), reader.get(PEOPLE, bytes("ana")));
+            try (BlockDb db = BlockDb.open(root, options)) {
+                db.pack();
+                db.awaitErased(erase(db, "ana"));
+            }
+            reader.refresh();
+            assertThrows(ErasedException.class, () -> reader.get(PEOPLE, bytes("ana")));
         }
     }
 

@@ -22,6 +22,7 @@ import picocli.CommandLine.Command;
             "Works on a data directory that no server has open, with all its shards. It also turns",
             "packing on, so a server goes on with it in the background. No record or proof changes.",
             "Release 0.4.0 and older ones cannot open packed data, and nothing unpacks it.",
+            "Run it as the user who owns the directory.",
             "",
             "Examples:",
             "  blockdb-cli -d /var/lib/blockdb pack"

@@ -52,6 +52,9 @@ public final class SegmentPacker {
     /** More than the writer holds back in its buffers. */
     private static final long ROOM_MIN = 1 << 20;
 
+    /** How often {@link #packAll} begins a segment that erasures take away. */
+    private static final int ATTEMPTS = 10;
+
     private static final Duration RETRY_SOON = Duration.ofSeconds(10);
     private static final Duration RETRY_LATEST = Duration.ofHours(1);
 
@@ -88,7 +91,8 @@ public final class SegmentPacker {
     private enum Result {
         DONE,
         BUSY,
-        NO_ROOM
+        NO_ROOM,
+        LINKED
     }
 
     /** Ends the work on a segment. */
@@ -146,16 +150,38 @@ public final class SegmentPacker {
     }
 
     /**
-     * Packs all sealed segments in this thread, without pauses. The database must be open for writing. A segment that an erasure needs
-     * meanwhile is left to the duty.
+     * Packs all sealed segments in this thread, without pauses. The database must be open for writing.
+     *
+     * @throws IOException for the first segment that could not be packed, after the others were tried
      */
     public void packAll() throws IOException {
         state.checkWritable();
+        IOException first = null;
         for (long number = 1, last = segments.segments(); number < last; number++) {
-            if (pack(number, false) == Result.NO_ROOM) {
-                throw new IOException(noRoom(number));
+            try {
+                packNow(number);
+            } catch (IOException e) {
+                first = first == null ? e : first;
             }
         }
+        if (first != null) {
+            throw first;
+        }
+    }
+
+    private void packNow(long number) throws IOException {
+        for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
+            packed.gate().awaitFree(number);
+            state.checkWritable();
+            Result result = pack(number, false);
+            if (result == Result.DONE) {
+                return;
+            } else if (result != Result.BUSY) {
+                throw new IOException(result == Result.NO_ROOM ? noRoom(number) : linked(number));
+            }
+        }
+        throw new IOException(
+                segments.path(number) + " stays unpacked, because erasures keep changing it. Try again later");
     }
 
     /** Looks at one segment. */
@@ -173,6 +199,9 @@ public final class SegmentPacker {
                 return StepResult.paused(noRoom(number)).nextIn(Duration.ofSeconds(30));
             } else if (result == Result.BUSY) {
                 retry(number, null);
+            } else if (result == Result.LINKED) {
+                retries.remove(number);
+                LOG.warn("{}", linked(number));
             }
         } catch (CorruptionException e) {
             retry(
@@ -192,7 +221,7 @@ public final class SegmentPacker {
     private String failure(long number, IOException cause) {
         return cause instanceof AccessDeniedException && fileSystem.protectsOpenFiles()
                 ? "Windows refuses to replace " + segments.path(number) + ". Close the programs that read it"
-                : segments.path(number) + " stays unpacked. Check the disk: " + cause;
+                : segments.path(number) + " stays unpacked. Check the disk, and the right to write the file: " + cause;
     }
 
     /** A segment whose pause is over, or 0. */
@@ -227,6 +256,11 @@ public final class SegmentPacker {
                 + ". Free some space";
     }
 
+    private String linked(long number) {
+        return segments.path(number)
+                + " stays unpacked, because it is a symbolic link. Put the file itself there to pack it";
+    }
+
     private Result pack(long number, boolean pausing) throws IOException {
         working.lock();
         try {
@@ -256,6 +290,9 @@ public final class SegmentPacker {
         replacement.removeCopies();
         if (!packed.isDue(number)) {
             return;
+        }
+        if (replacement.isSymbolicLink()) {
+            throw new GivenUp(Result.LINKED);
         }
         checkRoom(fileSystem.size(path));
         if (!marked) {

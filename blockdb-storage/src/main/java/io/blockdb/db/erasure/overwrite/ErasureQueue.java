@@ -3,6 +3,7 @@ package io.blockdb.db.erasure.overwrite;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockdb.io.SequenceSet;
 import java.io.IOException;
+import java.nio.file.AccessDeniedException;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.locks.Lock;
@@ -332,7 +333,8 @@ public final class ErasureQueue {
                         throw new IOException(
                                 "the erasure is recorded at sequence " + erasure
                                         + ", but the value could not be overwritten yet; the database keeps trying: "
-                                        + (failure == null ? "" : failure.getMessage()),
+                                        + (failure == null ? "" : failure.getMessage())
+                                        + (failure instanceof AccessDeniedException ? ": permission denied" : ""),
                                 failure);
                     }
                     IOException reason = stuck.get(erasure);

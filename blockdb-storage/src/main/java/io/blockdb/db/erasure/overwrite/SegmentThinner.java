@@ -13,6 +13,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.concurrent.CancellationException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Replaces a segment by a thin file, or a packed one by a shorter packed file, if that frees enough.
@@ -25,6 +27,8 @@ import java.util.concurrent.CancellationException;
  * <p>Threading: any thread that does not hold the commit lock; one segment at a time.
  */
 public final class SegmentThinner {
+    private static final Logger LOG = LoggerFactory.getLogger(SegmentThinner.class);
+
     /** A rewrite frees at least this much, and a hundredth of the file. */
     public static final long GAIN_MIN = 64 << 10;
 
@@ -111,7 +115,9 @@ public final class SegmentThinner {
         replace(number, writer, false);
         long size = storedSize(number);
         long gain = 0;
-        if (hasErasures) {
+        if (hasErasures && writer.isSymbolicLink()) {
+            LOG.warn("{} is a symbolic link, so its erased values keep their space", path);
+        } else if (hasErasures) {
             try (SegmentFile file = SegmentFile.open(fileSystem, path)) {
                 long length = file.isRewritten() ? file.size() : size;
                 gain = Math.max(0, size - file.writeCompact(null, length, bytes -> owner.progress()));

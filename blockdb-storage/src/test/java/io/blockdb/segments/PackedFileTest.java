@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.sun.management.ThreadMXBean;
 import io.blockdb.base.ByteWriter;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.Hash;
@@ -21,8 +20,8 @@ import io.blockdb.testing.Sample;
 import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.io.InputStream;
-import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -34,6 +33,7 @@ import java.util.TreeSet;
 import java.util.zip.Inflater;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Every release must read the golden file, which never changes. It has full and short frames, consensus positions, a large block, values
@@ -41,9 +41,6 @@ import org.junit.jupiter.api.Test;
  */
 class PackedFileTest {
     private static final Path FILE = Path.of("/0000000001.seg");
-
-    /** All that one read of a hostile file may allocate. */
-    private static final long MEMORY_MAX = 32 << 20;
 
     private final Random random = Seed.random();
     private final MemoryFileSystem files = new MemoryFileSystem();
@@ -125,14 +122,43 @@ class PackedFileTest {
 
     @Test
     @Tag("gate")
-    void hostileFilesWithRightChecksumsEndInBoundedMemory() throws IOException {
+    void hostileFilesWithRightChecksumsAreReadInASmallHeap(@TempDir Path temp) throws Exception {
+        Path log = temp.resolve("log");
+        Process fuzzer = new ProcessBuilder(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-Xmx32m",
+                        "-XX:+ExitOnOutOfMemoryError",
+                        "-Dblockdb.seed=" + Seed.value(),
+                        "-cp",
+                        System.getProperty("java.class.path"),
+                        Fuzzer.class.getName(),
+                        Integer.toString(Sample.size("blockdb.rounds", 2_000, 50_000)))
+                .redirectErrorStream(true)
+                .redirectOutput(log.toFile())
+                .start();
+        try {
+            assertEquals(0, fuzzer.waitFor(), Files.readString(log));
+        } finally {
+            fuzzer.destroyForcibly().waitFor();
+        }
+    }
+
+    /** Reads as many hostile files as its argument says. */
+    static final class Fuzzer {
+        private Fuzzer() {}
+
+        public static void main(String[] arguments) throws IOException {
+            new PackedFileTest().fuzz(Integer.parseInt(arguments[0]));
+        }
+    }
+
+    private void fuzz(int rounds) throws IOException {
         List<ChunkHead.Placed> places = new ArrayList<>();
         List<Chunk> chunks = new ArrayList<>();
         PackedHeader header = readGolden(places, chunks);
         byte[] good = files.content(FILE);
-        ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
         Set<String> reasons = new TreeSet<>();
-        for (int round = 0; round < Sample.size("blockdb.rounds", 2_000, 50_000); round++) {
+        for (int round = 0; round < rounds; round++) {
             int victim = random.nextInt(chunks.size());
             switch (round % 5) {
                 case 0 -> files.setContent(FILE, withHostileHeaderOrTable(good, header.fields()));
@@ -140,10 +166,7 @@ class PackedFileTest {
                 case 2 -> write(header, chunks, victim, withHostileSlots(chunks.get(victim)));
                 default -> write(header, chunks, victim, withHostileColumn(chunks.get(victim)));
             }
-            long before = threads.getCurrentThreadAllocatedBytes();
             reasons.add(readInEveryWay(places.get(victim)).replaceAll("\\b[0-9a-f]+\\b", ""));
-            long used = threads.getCurrentThreadAllocatedBytes() - before;
-            assertTrue(used < MEMORY_MAX, used + " bytes in round " + round);
         }
         assertTrue(
                 reasons.size() > 12, "the changes must get past the checksums, but were refused only with " + reasons);

@@ -20,8 +20,10 @@ import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** The advice of {@code doctor} about packing works, with a directory and with a server. */
+/** The advice of {@code doctor} about packing works, with a directory, a server and a cluster. */
 @Tag("gate")
 class PackCommandTest {
     private static final String WARNING = "database,packing,warning";
@@ -59,6 +61,26 @@ class PackCommandTest {
             assertTrue(Files.size(segment) < 8 << 10);
         }
         assertFalse(cli.run("doctor", "-o", "csv").out().contains(WARNING));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void aMemberThatHasNotFoundedItsClusterIsAdvisedAtOnce(int shards) throws Exception {
+        List<String> members = List.of("founder", "other");
+        try (Site site = new Site(temp, shards)) {
+            site.start(members, Map.of());
+            assertFalse(report(site, "founder").contains(WARNING));
+            Await.await(() -> report(site, "other"), report -> report.contains(WARNING));
+            site.stop();
+
+            site.start(members, Map.of("database.packing", "on"));
+            String report = report(site, "other");
+            assertTrue(report.contains("duties,packing,ok") && !report.contains(WARNING), report);
+        }
+    }
+
+    private static String report(Site site, String member) {
+        return site.attempt("doctor", "--url", site.url(member), "-o", "csv").out();
     }
 
     @Test

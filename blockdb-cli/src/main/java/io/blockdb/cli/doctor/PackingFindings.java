@@ -4,13 +4,14 @@ import io.blockdb.cli.backend.DatabaseStatistics;
 import io.blockdb.cli.backend.ShardDirectories;
 import io.blockdb.cli.backend.remote.Health;
 import io.blockdb.cli.backend.remote.RemoteDatabase;
+import io.blockdb.client.wire.AdminCalls;
 import io.blockdb.db.Options;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Advises packing where it is off and the ledger has a full segment. A failure to ask is a finding elsewhere. */
+/** Advises packing where it is off: to a member at once, and otherwise once a segment is full. A failure to ask is a finding elsewhere. */
 final class PackingFindings {
     private PackingFindings() {}
 
@@ -31,6 +32,11 @@ final class PackingFindings {
             if (!off) {
                 return List.of();
             }
+            // Of a new cluster only the founder packs by itself. Its operator must learn that while the ledger is still
+            // empty.
+            if (server.execute(AdminCalls.report("/cluster/health")).number("members") > 1) {
+                return advise("set database.packing = \"on\" for each member, and restart one after another");
+            }
             DatabaseStatistics statistics = server.statistics();
             return statistics.stats().ledgerSegments()
                             > Math.max(1, statistics.shards().size())
@@ -45,7 +51,7 @@ final class PackingFindings {
         return List.of(Finding.warning(
                 "database",
                 "packing",
-                "off: the ledger takes more space than it needs",
+                "off: full segments of the ledger take more space than they need",
                 how + ". Release 0.4.0 cannot open the data afterwards; see docs/growth.md#packing"));
     }
 }

@@ -32,6 +32,9 @@ public final class LedgerCursor implements Closeable {
     private long valuesCheckedFrom = Long.MAX_VALUE;
     private int window = SegmentReader.WINDOW;
 
+    /** The offset in the current segment up to which a replay has unpacked it. */
+    private long unpackedTo;
+
     LedgerCursor(
             SegmentPool pool,
             LedgerPoint start,
@@ -91,6 +94,10 @@ public final class LedgerCursor implements Closeable {
         for (; ; ) {
             SegmentReader frames = readerOf(point.place().segment());
             long offset = point.place().offset();
+            if (replaying && offset >= unpackedTo) {
+                // An open waits for the replay, and unpacking costs about as much as the rest of it.
+                unpackedTo = frames.segment().file().unpackAhead(offset);
+            }
             switch (frames.kindAt(offset)) {
                 case BLOCK -> {
                     boolean bodyOnly = replaying
@@ -128,6 +135,7 @@ public final class LedgerCursor implements Closeable {
         long next = before.fileNumber() + 1;
         SegmentPool.checkFollows(readerOf(next).segment(), before, point);
         point = point.movedTo(Segment.beginOf(next));
+        unpackedTo = 0;
     }
 
     /** Checks that a segment ends directly after its seal. This must be the case if another segment follows. */

@@ -203,20 +203,62 @@ final class PackedFile implements SegmentLayout {
 
     private byte[] bodies(int number, ChunkHead.Placed chunk) throws IOException {
         byte[] bodies = cache.get(this, number);
-        if (bodies != null) {
-            return bodies;
-        }
+        return bodies != null ? bodies : unpack(storedChunk(number, chunk));
+    }
+
+    /** All that unpacking the bodies of a chunk needs of the file. */
+    private record StoredChunk(int number, FrameIndex.Start start, ChunkHead head, byte[] columns) {}
+
+    private StoredChunk storedChunk(int number, ChunkHead.Placed chunk) throws IOException {
         ChunkHead head = chunk.head();
-        List<byte[]> columns = columns(head.columns(), stored(chunk.columnsAt(), head.columnsLength()));
+        return new StoredChunk(number, table().start(number), head, stored(chunk.columnsAt(), head.columnsLength()));
+    }
+
+    /** As {@link SegmentFile#unpackAhead}. Only the caller's thread reads the file, and no work outlives the call. */
+    long unpackAhead(long offset) throws IOException {
+        release(); // Otherwise each garbage collection would copy a full cache of chunks that nobody reads again.
+        ChunkTable chunks = table();
+        long end = size();
+        List<StoredChunk> ahead = new ArrayList<>();
+        int number = chunks.atOffset(offset);
+        try {
+            for (long room = cache.bytesAhead(); room > 0 && number < chunks.count(); number++) {
+                if (chunks.blocks(number) > 0) {
+                    ChunkHead.Placed chunk = head(number);
+                    room -= chunk.head().bodiesLength() + chunk.head().columnsLength();
+                    end = chunks.offset(number + 1);
+                    if (room >= 0) {
+                        ahead.add(storedChunk(number, chunk));
+                    }
+                }
+            }
+        } catch (CorruptionException reportedWhenTheChunkIsRead) {
+            return size();
+        }
+        ahead.parallelStream().forEach(chunk -> {
+            try {
+                unpack(chunk);
+            } catch (CorruptionException reportedWhenTheChunkIsRead) {
+                // The blocks before the damage must be read first.
+            }
+        });
+        return end;
+    }
+
+    /** Returns the bodies, and leaves them in the cache. */
+    private byte[] unpack(StoredChunk chunk) throws CorruptionException {
+        ChunkHead head = chunk.head;
+        List<byte[]> columns = columns(head.columns(), chunk.columns);
+        byte[] bodies;
         if (columns.size() == ColumnWriter.COLUMNS) {
-            bodies = new ColumnReader(header, table().start(number), columns.get(0)).bodies(head, columns);
+            bodies = new ColumnReader(header, chunk.start, columns.get(0)).bodies(head, columns);
         } else if (columns.size() == 1 && columns.get(0).length == head.bodiesLength()) {
             bodies = columns.get(0);
         } else {
             throw Frames.damage("its columns do not fit its length");
         }
         Frames.checkCrc("unpacked blocks", head.bodiesCrc(), Frames.crc(bodies, 0, head.bodiesLength()));
-        cache.put(this, number, bodies);
+        cache.put(this, chunk.number, bodies);
         return bodies;
     }
 

@@ -191,6 +191,17 @@ public final class SegmentFile implements UncachedFile {
         return length;
     }
 
+    /**
+     * Unpacks the bodies of some blocks from an offset on, on all cores, for a caller that will read them in order. Only that read
+     * reports damage. The chunks of this file that were unpacked before leave the cache.
+     *
+     * @return the offset at which to call this again
+     */
+    public long unpackAhead(long offset) throws IOException {
+        Long end = ifPacked(file -> file.unpackAhead(offset));
+        return end == null ? Long.MAX_VALUE : end;
+    }
+
     /** The header and the authors of the block with a sequence; null unless a packed file has them apart from the entries. */
     public @Nullable BlockOutline outline(long sequence) throws IOException {
         return ifPacked(file -> file.outline(sequence));

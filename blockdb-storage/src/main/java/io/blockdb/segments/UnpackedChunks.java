@@ -31,6 +31,11 @@ final class UnpackedChunks {
         this.bytesMax = bytesMax;
     }
 
+    /** How much one reader may unpack before it needs it. Several such readers then do not displace each other's chunks. */
+    long bytesAhead() {
+        return bytesMax / 8;
+    }
+
     synchronized byte @Nullable [] get(Object file, int chunk) {
         return chunks.get(new Key(file, chunk));
     }

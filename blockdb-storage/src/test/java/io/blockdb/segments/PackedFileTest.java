@@ -3,6 +3,8 @@ package io.blockdb.segments;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.ByteWriter;
@@ -79,6 +81,31 @@ class PackedFileTest {
                         at.head(), range(good, at.columnsAt(), at.slotsAt()), range(good, at.slotsAt(), at.endsAt())));
             }
             return header;
+        }
+    }
+
+    @Test
+    void unpackingAheadFillsAPartOfTheCacheAndLeavesDamageToTheRead() throws IOException {
+        List<ChunkHead.Placed> places = new ArrayList<>();
+        PackedHeader header = readGolden(places, new ArrayList<>());
+        ChunkHead.Placed first = places.get(0);
+        files.corrupt(FILE, first.columnsAt(), 1);
+        try (ReadableFile file = files.openForReading(FILE)) {
+            PackedFile cramped = new PackedFile(file, header, new UnpackedChunks(64));
+            assertEquals(places.get(1).offset(), cramped.unpackAhead(first.offset()));
+
+            UnpackedChunks cache = new UnpackedChunks(64 << 20);
+            PackedFile packed = new PackedFile(file, header, cache);
+            long end = packed.unpackAhead(first.offset());
+            for (int i = 0; i < places.size(); i++) {
+                assertEquals(i > 0 && places.get(i).head().blocks() > 0, cache.get(packed, i) != null);
+            }
+            assertNotNull(packed.damageAt("", first.offset()));
+
+            assertEquals(packed.size(), packed.unpackAhead(end));
+            for (int i = 0; i < places.size(); i++) {
+                assertNull(cache.get(packed, i));
+            }
         }
     }
 
@@ -175,6 +202,9 @@ class PackedFileTest {
     /** Returns what is wrong with a chunk. */
     private String readInEveryWay(ChunkHead.Placed chunk) throws IOException {
         try (SegmentFile file = SegmentFile.open(files, FILE)) {
+            if (random.nextInt(8) == 0) {
+                file.unpackAhead(chunk.offset());
+            }
             ThinFormat.readPadded(file, chunk.offset(), chunk.head().length());
             FrameIndex.Start start = file.chunkAtOffset(chunk.offset());
             if (start != null) {

@@ -69,7 +69,7 @@ class DiskUseTest {
                     List.of("index/state-ab/1.run", "index/7/index/000001.sst", "raft/log", "shards/1/own")) {
                 disk.setContent(Workload.ROOT.resolve(file), new byte[1_000_000]);
             }
-            assertEquals(3_000_000, db.stats().disk().total() - use.total(), 10_000, "a shard counts for itself");
+            assertEquals(3e6, (double) (db.stats().disk().total() - use.total()), 1e4, "a shard counts for itself");
         }
     }
 

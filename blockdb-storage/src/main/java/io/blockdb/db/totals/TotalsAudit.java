@@ -48,7 +48,7 @@ public final class TotalsAudit {
         TableName table = TableName.DEFAULT;
         List<Recorded> waiting = new ArrayList<>();
         byte[] lastKey = {};
-        Place place = TotalsRecorder.place(state);
+        Place place = TotalsCounter.place(state);
         try (EntryCursor at = state.index().cursor(SystemTables.TOTALS)) {
             for (boolean there = at.first(); there; there = at.next()) {
                 if (at.sequence() >= head.entries()) {

@@ -3,8 +3,11 @@ package io.blockdb.db.totals;
 import io.blockdb.base.EntryCursor;
 import io.blockdb.base.TableName;
 import io.blockdb.db.CheckpointPendingException;
+import io.blockdb.db.format.SystemTables;
+import io.blockdb.db.rules.ShardsTable;
 import io.blockdb.db.rules.StateTable.Place;
 import io.blockdb.db.state.LedgerState;
+import io.blockdb.db.state.ReadView;
 import io.blockdb.proof.evidence.Totals;
 import java.io.IOException;
 import java.util.Arrays;
@@ -53,6 +56,13 @@ final class TotalsCounter {
         this.done = state.scanner().next(table, start) >= end;
     }
 
+    /** The place that the totals of a ledger must name. */
+    static Place place(LedgerState state) throws IOException {
+        return Place.of(
+                new ReadView(state, state.entries(), 0, null).get(SystemTables.SHARDS, ShardsTable.key()),
+                state.ledgerId());
+    }
+
     long blocks() {
         return blocks;
     }
@@ -70,7 +80,7 @@ final class TotalsCounter {
             }
             done = true;
         }
-        Place place = TotalsRecorder.place(state);
+        Place place = place(state);
         return new Totals(blocks, entries, keys, place.shard(), place.shards());
     }
 

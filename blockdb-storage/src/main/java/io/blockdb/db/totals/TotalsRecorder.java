@@ -10,12 +10,9 @@ import io.blockdb.db.RefusedException;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.index.IndexValue;
 import io.blockdb.db.rules.LevelTable;
-import io.blockdb.db.rules.ShardsTable;
-import io.blockdb.db.rules.StateTable.Place;
 import io.blockdb.db.rules.TotalsTable;
 import io.blockdb.db.signing.SystemTableWriter;
 import io.blockdb.db.state.LedgerState;
-import io.blockdb.db.state.ReadView;
 import io.blockdb.io.Environment;
 import io.blockdb.ledger.DiskFullException;
 import io.blockdb.ledger.LedgerBlock;
@@ -195,13 +192,6 @@ public final class TotalsRecorder {
                     ? read(state, at)
                     : Totals.NONE;
         }
-    }
-
-    /** The place that the totals of a ledger must name. */
-    static Place place(LedgerState state) throws IOException {
-        return Place.of(
-                new ReadView(state, state.entries(), 0, null).get(SystemTables.SHARDS, ShardsTable.key()),
-                state.ledgerId());
     }
 
     /** The totals at which a cursor of the index stands. */

@@ -116,6 +116,7 @@ class DamagedLedgerTest {
         Files.delete(segment());
         answersAreErrorsIfTheDamageIsAtTheBeginning();
         Files.delete(directory.resolve("ledger/HEAD"));
+        Files.delete(directory.resolve("ledger/PACKING"));
         Files.delete(directory.resolve("ledger"));
         answersAreErrorsIfTheDamageIsAtTheBeginning();
     }

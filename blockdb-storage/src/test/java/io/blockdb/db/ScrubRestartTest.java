@@ -120,7 +120,11 @@ class ScrubRestartTest {
         AtomicReference<MemoryFileSystem> left = new AtomicReference<>();
         AtomicBoolean renamed = new AtomicBoolean();
         AtomicInteger looks = new AtomicInteger();
+        Thread readerOfStats = Thread.currentThread();
         disk.failWhen((operation, path, number) -> {
+            if (Thread.currentThread().equals(readerOfStats)) {
+                return false;
+            }
             boolean ofProgress = path.toString().contains("SCRUB");
             if (operation == MemoryFileSystem.Operation.EXISTS && path.endsWith("SCRUB")) {
                 // A round looks for the file when it begins, and when it ends.

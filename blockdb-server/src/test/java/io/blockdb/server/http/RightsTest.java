@@ -65,8 +65,11 @@ class RightsTest {
     private static final Set<Kind> ADMIN = Set.of(Kind.ADMIN);
 
     /** The routes for readers that never show a value, and so need no line in the log of reads. */
-    private static final Set<String> ONLY_KEYS =
-            Set.of("GET /api/v1/tx/{tx_id}/receipt", "GET /api/v1/ledger/batch", "GET /api/v1/ledger/moment");
+    private static final Set<String> ONLY_KEYS = Set.of(
+            "GET /api/v1/tx/{tx_id}/receipt",
+            "GET /api/v1/ledger/batch",
+            "GET /api/v1/ledger/moment",
+            "GET /api/v1/breaks");
 
     private static final String KEY = "{\"table\":\"t\",\"key\":\"k\"}";
     private static final String PUT = "{\"table\":\"t\",\"key\":\"k\",\"value\":\"secret\"}";

@@ -1,5 +1,6 @@
 package io.blockdb.cli.verify;
 
+import io.blockdb.base.Hash;
 import io.blockdb.base.LedgerId;
 import io.blockdb.cli.backend.DatabaseProvider;
 import io.blockdb.cli.backend.ShardDirectories;
@@ -18,6 +19,7 @@ import io.blockdb.evidence.AuditFindings;
 import io.blockdb.evidence.Evidence;
 import io.blockdb.evidence.EvidenceAudit;
 import io.blockdb.evidence.EvidenceChecker;
+import io.blockdb.evidence.EvidencePage;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.ProofException;
 import io.blockdb.proof.VerifierKey;
@@ -31,15 +33,19 @@ import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
 
-/** {@code verify --evidence}: runs an {@link EvidenceAudit} in a directory or on a server. It adds nothing to a ledger. */
-record EvidenceCheck(String file, Evidence evidence) {
+/**
+ * {@code verify --evidence}: runs an {@link EvidenceAudit} in a directory or on a server. It adds nothing to a ledger.
+ *
+ * @param page the hash of the page that was found around the data
+ */
+record EvidenceCheck(String file, Evidence evidence, Hash page) {
     /** Only shard 0 knows the principals. */
     private record Shard(BlockDb database, Principals principals) implements Replica {}
 
     static EvidenceCheck read(CliSession session, String file) throws IOException {
         try (ProofInput input = new ProofInput(session, file)) {
-            return new EvidenceCheck(
-                    file, EvidenceChecker.checkWithOwnKeys(input.evidence().data()));
+            EvidencePage.ParsedPage opened = input.evidence();
+            return new EvidenceCheck(file, EvidenceChecker.checkWithOwnKeys(opened.data()), opened.page());
         } catch (MalformedException | ProofException e) {
             throw new IOException(
                     "--evidence: " + file + " is no valid evidence file, so nothing was verified: " + e.getMessage(),
@@ -56,6 +62,14 @@ record EvidenceCheck(String file, Evidence evidence) {
 
     /** The report of a sound database, with a failure for each difference. */
     VerifyReport addTo(VerifyReport report, RootCommand root, DatabaseProvider source) throws IOException {
+        // People read the page, and it can show anything beside true data.
+        if (!page.equals(evidence.parts().get(0).beginning().page())) {
+            return withFindings(
+                    report,
+                    List.of("the file was changed after it was made: the page around its data is not the sealed one"),
+                    0,
+                    List.of());
+        }
         List<LedgerId> ledgers = new LedgerRoots(root, source).ledgers();
         RemoteDatabase server = RemoteShards.serverOf(source);
         AuditFindings found;
@@ -70,17 +84,26 @@ record EvidenceCheck(String file, Evidence evidence) {
             throw new IOException(
                     "--evidence: the question of " + file + " cannot be asked here: " + e.getMessage(), e);
         }
+        List<String> notes = new ArrayList<>(found.notes());
+        if (!EvidencePage.isKnown(page)) {
+            notes.add("only the file's data was compared. This release does not know the page around it, which may show"
+                    + " something else in a browser: read the records with 'check' or check.html");
+        }
+        return withFindings(report, found.differences(), found.omitted(), notes);
+    }
+
+    private VerifyReport withFindings(VerifyReport report, List<String> differences, long omitted, List<String> notes) {
         return new VerifyReport(
                 report.blocks(),
                 report.entries(),
                 report.bytes(),
                 report.micros(),
                 report.direct(),
-                found.differences().stream()
+                differences.stream()
                         .map(text -> new VerifyReport.Failure(file, 0, -1, text))
                         .toList(),
-                found.omitted(),
-                Stream.concat(report.notes().stream(), found.notes().stream()).toList());
+                omitted,
+                Stream.concat(report.notes().stream(), notes.stream()).toList());
     }
 
     private AuditFindings onServer(RemoteDatabase server, List<LedgerId> ledgers) throws IOException {

@@ -133,6 +133,22 @@ final class SealedAnswerTest {
         refused("count of the writes is false", lines.replace(count, falseCount(head, TABLE, 0)));
     }
 
+    @Test
+    void verifyDoesNotVouchForAnotherPageAroundTrueData() throws Exception {
+        begin(1, false);
+        UnaryOperator<String> forged = replacing("<main>", "<main>Nothing has changed");
+        Path changed = Path.of(file("changed", lines));
+        assertFalse(verify(changed.toString()).toString().contains("the page around"));
+        Files.writeString(changed, forged.apply(Files.readString(changed)));
+        assertSays("was changed after it was made", verify(changed.toString()), 1);
+
+        Hash page = EvidencePage.open(Files.readAllBytes(changed)).page();
+        Path sealed = Path.of(
+                file("sealed", lines.replace(EvidencePage.current().hash().toString(), page.toString())));
+        Files.writeString(sealed, forged.apply(Files.readString(sealed)));
+        assertSays("does not know the page", verify(sealed.toString()), 0);
+    }
+
     @ParameterizedTest(name = "shards: {0}")
     @ValueSource(ints = {1, 2})
     void aFalseCountProvesNothingAndVerifyFindsIt(int shards) throws Exception {

@@ -86,6 +86,18 @@ test("the evidence of late changes has the question, and only the rows and sums 
   assert.deepEqual(await page.locator("[aria-label=Totals] td:nth-child(2)").allInnerTexts(), totals);
 });
 
+test("no evidence of the previous list is offered while a search loads", async (t) => {
+  const server = await single;
+  const page = await tab(t, server, server.token);
+  await visit(page, "changes?table=expenses&from=2026-03-31");
+  const button = page.getByRole("button", { name: "Save evidence" });
+  assert.ok(await button.isEnabled());
+  await page.route("**/api/**", () => {});
+  await page.getByRole("button", { name: "Search", exact: true }).click();
+  await page.locator("main[aria-busy=true]").waitFor();
+  assert.ok(await button.isDisabled());
+});
+
 test("with shards and erasures, a file has the page's rows, and the answer to another question is refused", async (t) => {
   const server = await sharded;
   const table = "claims";

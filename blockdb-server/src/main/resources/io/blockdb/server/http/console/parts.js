@@ -154,7 +154,9 @@ export function grid(label, columns, rows) {
  */
 export function action(page, label, work, { sign, primary } = {}) {
   const busy = page.isBusy(label);
-  return html`<button type="button" class=${primary ? "send" : ""} aria-disabled=${busy} @click=${() => page.act(label, work)}>
+  // A page stays on the screen while the next one loads, but it can send no more requests.
+  const ended = page.signal.aborted;
+  return html`<button type="button" class=${primary ? "send" : ""} aria-disabled=${busy || ended} @click=${() => ended || page.act(label, work)}>
     ${busy ? html`<span class="spinner"></span>` : sign ? icon(sign) : nothing}${label}
   </button>`;
 }

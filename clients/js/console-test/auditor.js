@@ -62,9 +62,15 @@ test("check.html takes a file, keys and checkpoints from the disk, and makes no 
     await verdict("honest"),
     /^payments, from .*: 1 changed Genuine proved .* Complete proved .* Recorded signed .* Not rewritten open/,
   );
-  assert.match(await verdict("honest", "closing"), /^This could not be checked: .* needs a consistency proof/);
+  assert.match(
+    await verdict("honest", "closing"),
+    /^This could not be checked: .* needs a consistency proof.* reject the file/,
+  );
   assert.match(await verdict("honest", "closing", "growth"), /Not rewritten open .* agrees with your checkpoint/);
-  assert.match(await verdict("honest", "closing", "growth", "live"), /Not rewritten proved/);
+  assert.match(
+    await verdict("honest", "closing", "growth", "live"),
+    /Not rewritten proved .* agrees with your checkpoint closing .* agrees with your checkpoint live /,
+  );
   const notices = page.locator("#result .notice");
   assert.equal(await notices.count(), 0);
   const cosignature = `\u2014 witness.example ${Buffer.alloc(76).toString("base64")}\n`;
@@ -77,13 +83,17 @@ test("check.html takes a file, keys and checkpoints from the disk, and makes no 
   assert.match(await drop("other-keys"), /would replace your keys/);
   assert.match(await verdict("honest", "other-shard", "live"), /^Not valid: your checkpoint belongs to another ledger/);
   assert.match(await verdict("honest", "other-shard"), /^Not valid: your checkpoint belongs to another ledger/);
+  assert.match(await verdict("prepared"), /Not rewritten open .* may come from an old copy/);
+  await writeFile(at("failed"), "");
+  assert.match(await verdict("prepared", "failed"), /^This could not be checked: failed is empty/);
   assert.match(await verdict("prepared", "live"), /^Not valid: the file contradicts your checkpoint/);
   assert.match(await verdict("edited"), /^Not valid: /);
-  assert.match(await verdict("edited", "honest"), /one file to check .* at a time/);
+  assert.match(await verdict("edited", "honest"), /one file to check .* at a time. You gave keys, edited, honest/);
 
   await verdict("whole");
   await page.emulateMedia({ media: "print" });
   await page.setViewportSize({ width: 670, height: 900 });
+  assert.match(await page.locator("body").innerText(), /File whole/);
   const amounts = page.getByText(/^98,?765,?432\.19$/);
   assert.deepEqual(await amounts.evaluateAll((all) => all.map((one) => one.getClientRects().length)), [1, 1, 1]);
   assert.deepEqual([...requests], [address]);

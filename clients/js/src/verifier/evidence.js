@@ -380,7 +380,6 @@ export async function checkEvidenceData(data, signers, threshold, kept = { check
     page,
     question,
     verdict,
-    covered,
     selection: question && selectionOf(verdict),
     complete: verdict.claims.complete.word === "proved" && !verdict.claims.recorded.reasons.includes("break"),
     revealedKeys,

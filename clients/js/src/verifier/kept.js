@@ -41,7 +41,7 @@ export async function compareKept(heads, { checkpoints, proofs }, signers, thres
     if (paths.length === 0) {
       const options = isOlder ? "--from CHECKPOINT --to FILE" : "--from FILE --to CHECKPOINT";
       throw new Unreadable(
-        `${yours} needs a consistency proof. Ask the owner for the output of 'blockdb-cli prove-consistency ${options}'`,
+        `${yours} needs a consistency proof. Ask the owner for the output of 'blockdb-cli prove-consistency ${options}'. If the owner cannot make it, reject the file`,
       );
     }
     must(

@@ -67,7 +67,10 @@ const REASONS = {
     "this format does not tell of breaks: ask for a new file, or run 'verify --evidence' on a copy of the database",
   ],
   "late-root": ["open", "no checkpoint can vouch for this file's proofs: ask for a new file"],
-  "no-checkpoint": ["open", "give a checkpoint of block %s or later, from an anchor or the live database"],
+  "no-checkpoint": [
+    "open",
+    "give a checkpoint of block %s or later, from an anchor or the live database: the file may come from an old copy",
+  ],
 };
 
 /**

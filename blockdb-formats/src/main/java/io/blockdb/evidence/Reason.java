@@ -29,7 +29,9 @@ public enum Reason {
             Word.OPEN,
             "this format does not tell of breaks: ask for a new file, or run 'verify --evidence' on a copy of the database"),
     LATE_ROOT(Word.OPEN, "no checkpoint can vouch for this file's proofs: ask for a new file"),
-    NO_CHECKPOINT(Word.OPEN, "give a checkpoint of block %s or later, from an anchor or the live database");
+    NO_CHECKPOINT(
+            Word.OPEN,
+            "give a checkpoint of block %s or later, from an anchor or the live database: the file may come from an old copy");
 
     private final Word word;
     private final String text;

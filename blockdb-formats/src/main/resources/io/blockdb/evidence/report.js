@@ -77,16 +77,8 @@ const FOREIGN = html`<section class="outcome doubtful" role="alert">
 
 const TONES = { tick: "valid", signed: "partly", old: "partly", open: "doubtful" };
 
-/** @param {number[]} covered how many blocks of each ledger agree with the reader's checkpoints */
-export const agreementOf = (covered) =>
-  covered.flatMap((blocks, i) =>
-    blocks > 0
-      ? html`<p>${covered.length > 1 ? `Shard ${i}` : "The file"} agrees with your checkpoint up to block ${blocks - 1}.</p>`
-      : [],
-  );
-
-/** @param {Evidence} evidence The style draws the tick. */
-function verdictView({ verdict: { mark, headline, claims }, covered }) {
+/** @type {(evidence: Evidence, agreement: unknown) => unknown} The style draws the tick. */
+function verdictView({ verdict: { mark, headline, claims } }, agreement) {
   return html`<section class="outcome ${TONES[mark]}" role="status">
     <h2>${stored(headline.replace(/^✓ /, ""))}</h2>
     <dl class="claims">
@@ -95,7 +87,7 @@ function verdictView({ verdict: { mark, headline, claims }, covered }) {
         return html`<div><dt>${name}</dt><dd class=${word}><b>${word}</b></dd><dd>${text}</dd></div>`;
       })}
     </dl>
-    ${claims.not_rewritten.word === "open" ? agreementOf(covered) : nothing}
+    ${agreement}
   </section>`;
 }
 
@@ -160,8 +152,9 @@ function historiesOf({ oneKey, complete }, stories) {
 /**
  * @param {Evidence} evidence
  * @param {Check} check
+ * @param {{name?: string, agreement?: unknown}} [given] the name of the file, and how it agrees with the reader's checkpoints
  */
-export async function reportOf(evidence, check) {
+export async function reportOf(evidence, check, { name, agreement } = {}) {
   const { table, oneKey, key, parts, question } = evidence;
   const stories = storiesOf(parts);
   const revisions = parts.reduce((sum, part) => sum + part.revisions.length, 0);
@@ -178,10 +171,11 @@ export async function reportOf(evidence, check) {
         ${oneKey || question ? nothing : html`<span>${counted(stories.length, "record")}</span>`}
         ${question ? nothing : html`<span>${counted(revisions, "entry", "entries")}</span>`}
         <span>Made ${timeOf(evidence.made)}</span>
+        ${name ? html`<span>File ${stored(name)}</span>` : nothing}
       </p>
     </header>
     ${check === "foreign" ? FOREIGN : nothing}
-    ${check === "changed" ? CHANGED : verdictView(evidence)}
+    ${check === "changed" ? CHANGED : verdictView(evidence, agreement)}
     ${check === "itself" ? cautionOf(evidence) : nothing}
     ${question ? html`<section class="ledger"><h2>The question</h2>${factsOf(questionInWords(evidence, question))}</section>` : nothing}
     ${question ? await answerOf(evidence, question, stories) : historiesOf(evidence, stories)}

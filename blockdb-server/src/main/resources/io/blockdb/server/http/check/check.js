@@ -1,6 +1,6 @@
 // The page that checks an evidence file, a receipt or a bundle, with keys and checkpoints that the user gives.
 
-import { agreementOf, failureOf, reportOf, stored } from "blockdb/report";
+import { failureOf, reportOf, stored } from "blockdb/report";
 import {
   checkBundle,
   checkEvidence,
@@ -30,6 +30,7 @@ const example = proofField.placeholder;
 
 /** The text of the evidence file that was chosen. It is too long for the field, and must not be changed. */
 let evidenceFile = "";
+let evidenceName = "";
 
 /** @type {Map<string, import("blockdb/src/verifier/kept.js").Kept & {name: string}>} The optional files, by their texts. */
 const keptFiles = new Map();
@@ -62,6 +63,7 @@ function show(view) {
 /** @type {(text: string, name: string) => void} */
 function putProof(text, name) {
   evidenceFile = isHtml(text) ? text : "";
+  evidenceName = name;
   proofField.value = evidenceFile ? "" : text.trim();
   proofField.placeholder = evidenceFile ? `Evidence file ${name}` : example;
   proofField.classList.toggle("taken", evidenceFile !== "");
@@ -127,7 +129,11 @@ async function take(files, put) {
       if (file.size > FILE_BYTES_MAX) {
         throw new Unreadable(`${file.name} is larger than any proof`);
       }
-      texts.push([savedText(new Uint8Array(await file.arrayBuffer())), file.name]);
+      const text = savedText(new Uint8Array(await file.arrayBuffer()));
+      if (text.trim() === "") {
+        throw new Unreadable(`${file.name} is empty. The command that wrote it may have failed: ask for its message`);
+      }
+      texts.push([text, file.name]);
     }
     const endorsers = texts.find(([text]) => namesEndorsers(text));
     if (endorsers) {
@@ -136,7 +142,9 @@ async function take(files, put) {
     // Otherwise the verdict on the last one would seem to be about all.
     const others = texts.filter(([text]) => !isKept(text));
     if (new Set(others.map(([text]) => isProof(text))).size < others.length) {
-      throw new Unreadable("give one file to check and one file of keys at a time");
+      throw new Unreadable(
+        `give one file to check and one file of keys at a time. You gave ${others.map(([, name]) => name).join(", ")}`,
+      );
     }
     for (const [text, name] of texts) {
       (isKept(text) ? putKept : put)(text, name);
@@ -192,6 +200,23 @@ function unusedOf(links) {
   });
 }
 
+/**
+ * One sentence for each of the reader's checkpoints. A recent one does not replace that of the closing.
+ *
+ * @param {{origin: string, size: number}} head which `compareKept` has accepted
+ * @param {string} subject
+ */
+function agreementOf(head, subject) {
+  return [...keptFiles.values()].flatMap(({ name, checkpoints }) =>
+    checkpoints
+      .filter(({ origin }) => origin === head.origin)
+      .map(
+        ({ size }) =>
+          html`<p>${subject} agrees with your checkpoint ${stored(name)} up to block ${Math.min(size, head.size) - 1}.</p>`,
+      ),
+  );
+}
+
 /** @param {Link[]} links gets what the check compares */
 async function checked(links) {
   const text = evidenceFile || proofField.value;
@@ -219,7 +244,12 @@ async function checked(links) {
     const evidence = await checkEvidence(text, signers, needed, kept);
     evidence.parts.map(({ head }) => head).forEach(noteLinks);
     const isKnown = part("known-pages").getAttribute("content")?.split(" ").includes(evidence.page);
-    return reportOf(evidence, evidence.foundPage !== evidence.page ? "changed" : isKnown ? "release" : "foreign");
+    return reportOf(evidence, evidence.foundPage !== evidence.page ? "changed" : isKnown ? "release" : "foreign", {
+      name: evidenceName,
+      agreement: evidence.parts.map(({ head, shard, shards }) =>
+        agreementOf(head, shards > 1 ? `Shard ${shard}` : "The file"),
+      ),
+    });
   }
   const json = savedJson(text);
   if (isBundle(json)) {
@@ -232,7 +262,8 @@ async function checked(links) {
   }
   const receipt = await checkReceipt(json, signers, needed);
   noteLinks(receipt.checkpoint);
-  const [agreement] = agreementOf(await compareKept([receipt.checkpoint], kept, signers, needed));
+  await compareKept([receipt.checkpoint], kept, signers, needed);
+  const agreement = kept.checkpoints.length > 0 && agreementOf(receipt.checkpoint, "The file");
   return receiptOf(receipt, doubtOf(unproved), agreement);
 }
 

@@ -69,11 +69,6 @@ public final class LedgerFileStats {
         return directory.resolve(SegmentFormat.fileName(number));
     }
 
-    /** Makes later reads open their files again, because another process may have replaced them. */
-    public void reopenFiles() throws IOException {
-        pool.retireAll();
-    }
-
     /** Calls {@link SegmentReplacement#install} for a segment with erasable values, and closes its old file. */
     public void install(long number, SegmentReplacement replacement, Consumer<IOException> undecided)
             throws IOException {

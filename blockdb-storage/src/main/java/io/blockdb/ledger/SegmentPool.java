@@ -96,14 +96,9 @@ final class SegmentPool implements AutoCloseable {
     void follow(long number) throws IOException {
         if (number != last) {
             last = number;
-            retireAll();
-        }
-    }
-
-    /** Makes later reads open their files again. */
-    synchronized void retireAll() throws IOException {
-        for (long each : open.keySet()) {
-            retire(each);
+            for (long each : open.keySet()) {
+                retire(each);
+            }
         }
     }
 

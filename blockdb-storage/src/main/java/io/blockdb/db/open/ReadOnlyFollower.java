@@ -148,9 +148,6 @@ final class ReadOnlyFollower implements LedgerState.Refresher {
     }
 
     private void adopt(IndexVersion next, LedgerPoint head) throws IOException {
-        // The index stops hiding the values that were overwritten. A replaced file that a hard link has kept whole
-        // still has them.
-        ledger.fileStats().reopenFiles();
         LedgerPoint reached = begin(next.reached());
         LedgerPoint before = begin(index.state().tables().version().reached());
         boolean flushed = !Objects.equals(reached, before) || !index.isReadable();

@@ -83,9 +83,24 @@ final class Segment implements Closeable {
     /** Opens a segment that may be mapped, checks its header, and acquires it for the caller. */
     static Segment open(FileSystem fileSystem, Path directory, long number, MapPolicy policy) throws IOException {
         Path path = directory.resolve(SegmentFormat.fileName(number));
+        boolean mayMap = !fileSystem.protectsOpenFiles();
+        if (mayMap && !policy.review(0)) {
+            prefetchHeader(fileSystem, path);
+        }
         Segment segment = open(fileSystem, path, displayName(number), number, SegmentFile.open(fileSystem, path));
-        segment.policy = fileSystem.protectsOpenFiles() ? null : policy;
+        segment.policy = mayMap ? policy : null;
         return segment;
+    }
+
+    /** Linux takes a read at offset 0 for the start of a scan, and fetches four pages. This asks for the first one alone. */
+    private static void prefetchHeader(FileSystem fileSystem, Path path) {
+        try (MappedFile mapped = fileSystem.map(path)) {
+            if (mapped.size() >= SegmentFormat.HEADER_LENGTH) {
+                mapped.prefetch(0, SegmentFormat.HEADER_LENGTH);
+            }
+        } catch (IOException e) {
+            LOG.debug("the header of {} is read without advice", path, e);
+        }
     }
 
     /**

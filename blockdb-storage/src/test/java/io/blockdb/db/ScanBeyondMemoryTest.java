@@ -44,15 +44,18 @@ class ScanBeyondMemoryTest {
     @Tag("posix")
     void aScanIsExpectedToBeAsLongAsTheLast(boolean erasable) throws IOException {
         files.setCacheBytesMax(1);
-        try (BlockDb db = BlockDb.open(Workload.ROOT, Workload.options(files, 1).withSegmentSize(64 << 10))) {
+        try (BlockDb db = BlockDb.open(
+                Workload.ROOT,
+                Workload.options(files, 1).withSegmentSize(64 << 10).withOpenSegmentsMax(8))) {
             db.createTable(TABLE, TablePolicy.VERSIONED, erasable);
             for (int i = 0; i < 400; i++) {
                 db.put(TABLE, key(i), value(i));
             }
-            assertEquals(0, scan(db, 10), "the ledger is compared with the memory only after some reads");
-            for (int i = 0; i < 300; i++) {
-                db.get(TABLE, key(0));
+            for (int i = 0; i < 400; i++) {
+                db.get(TABLE, key(i));
             }
+            long asked = files.prefetches.get();
+            assertEquals(db.stats().ledgerSegments(), asked, "gets ask only for each header");
 
             assertEquals(2 + 4 + 8, scan(db, 10));
             assertEquals(10, scan(db, 10));

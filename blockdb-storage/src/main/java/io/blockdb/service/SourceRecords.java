@@ -170,7 +170,7 @@ public final class SourceRecords {
         return names;
     }
 
-    /** The relayed tables. Of a table's sources, the last one to begin counts: a source gets a new id when it starts anew. */
+    /** The relayed tables. Of a table's sources, the last one to begin counts: a source gets a new id when it starts over. */
     Map<String, Recording> ofRelays() throws IOException {
         Map<String, TreeMap<Long, String>> tables = new TreeMap<>();
         scan(Bookkeeping.TABLE_OF_RELAY, TABLE_PREFIX, only == null ? "" : only + "/", (key, value) -> {

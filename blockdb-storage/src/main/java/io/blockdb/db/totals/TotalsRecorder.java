@@ -155,7 +155,7 @@ public final class TotalsRecorder {
     }
 
     private void writeAll(TableName table, List<Long> bounds, boolean admin) throws IOException {
-        // The end of a repeated question moves with the ledger. Its count must not begin anew each time.
+        // The end of a repeated question moves with the ledger. Its count must not restart each time.
         TotalsCounter begun = pending.remove(table);
         if (begun != null) {
             write(table, begun, admin);

@@ -3,6 +3,7 @@ package io.blockdb.cli;
 import static io.blockdb.client.Revision.Order.NEWEST_FIRST;
 import static io.blockdb.client.Revision.Order.OLDEST_FIRST;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -81,6 +82,12 @@ final class PreviousServerIT {
             Scan scan = Scan.of("invoices").pageSize(1);
             String foreign = client.scanPage(scan.prefix("1"), null).cursor();
             assertThrows(BlockDbClientException.class, () -> client.scanPage(scan.prefix("2"), foreign));
+
+            CliHarness.Result log = new CliHarness(temp.resolve("none"))
+                    .unset("BLOCKDB_DATA_DIR")
+                    .run("--url", "http://127.0.0.1:" + port, "log", "-t", "invoices");
+            assertEquals(0, log.exit(), log.err());
+            assertFalse(log.err().contains("Ask again later"), log.err());
         } finally {
             server.destroyForcibly().waitFor();
         }

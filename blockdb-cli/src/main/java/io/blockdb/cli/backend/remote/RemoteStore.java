@@ -203,7 +203,9 @@ public final class RemoteStore implements Store {
     @Override
     public List<String> breakWarnings(@Nullable TableName table, @Nullable ReadPoint from, ReadPoint to)
             throws IOException {
-        return execute(DiffCalls.breaks(table, from, to).in(ledger).orEmpty(ErrorCode.NOT_FOUND))
+        return execute(DiffCalls.breaks(table, from, to)
+                        .in(ledger)
+                        .orEmptyIf(problem -> problem.isUnknownRoute() || problem.code() == ErrorCode.NOT_FOUND))
                 .orElse(List.of());
     }
 }

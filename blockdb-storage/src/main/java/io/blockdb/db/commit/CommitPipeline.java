@@ -8,6 +8,7 @@ import io.blockdb.db.OutcomeUnknownException;
 import io.blockdb.db.ReadOnlyException;
 import io.blockdb.db.RefusedException;
 import io.blockdb.db.Replication;
+import io.blockdb.db.duty.FollowUpExecutor;
 import io.blockdb.db.Timings;
 import io.blockdb.db.find.UniqueClaims;
 import io.blockdb.db.find.execution.FieldIndexes;
@@ -262,14 +263,27 @@ final class CommitPipeline {
      *
      * @param verified whether its author must be allowed to see the entry before it, which shows where it begins. Then it
      *     follows no batch of another author in its block
-     * @param answers runs the taker
+     * @param answers runs the taker. A {@link FollowUpExecutor} may also lend the calling thread for the commit
      */
     void commitAsync(Batch batch, boolean verified, Executor answers, CommitCallback taker) {
         PendingBatch waiting = new PendingBatch(batch, null, taker, answers, timings);
         waiting.verified = verified;
         join(waiting);
-        if (!waiting.held && !led.get()) {
+        if (waiting.held || led.get()) {
+            return;
+        }
+        if (answers instanceof FollowUpExecutor caller && !leaderAsked.get()) {
+            caller.followUp(this::leadOnce, this::askForLeader);
+        } else {
             askForLeader();
+        }
+    }
+
+    /** Commits one group in a borrowed thread, unless another thread leads. */
+    private void leadOnce() {
+        if (!queue.isEmpty() && led.compareAndSet(false, true)) {
+            lead(null);
+            wakeNext();
         }
     }
 

@@ -76,7 +76,12 @@ public final class LedgerStateMachine extends DurableStateMachine {
     /** A proposal up to this size is read sooner than another thread wakes up. */
     private static final int SMALL_BYTES = 8 << 10;
 
-    /** Ratis keeps an entry until it is applied, and this class its bytes and its batches. */
+    /** A follower reads so many entries before their turn, if each is at most {@link #READ_AHEAD_BYTES} long. */
+    private static final int READ_AHEAD_ENTRIES = 4;
+
+    private static final int READ_AHEAD_BYTES = 1 << 20;
+
+    /** Ratis keeps an entry until it is applied, and this class may keep its bytes and its batches. */
     private static final int COPIES = 3;
 
     private static final int ENTRY_OVERHEAD_BYTES = 1 << 10;
@@ -272,16 +277,22 @@ public final class LedgerStateMachine extends DurableStateMachine {
                 .build();
     }
 
-    /** On a follower, when the entry is appended and not yet committed. */
+    /**
+     * On a follower, when the entry is appended and not yet committed. An entry that is applied soon is read now, during its
+     * sync. Others are read when they are applied, so that a backlog is in memory only once.
+     */
     @Override
     public TransactionContext startTransaction(LogEntryProto entry, RaftPeerRole role) {
         arrivedBytes.addAndGet((long) COPIES * entry.getSerializedSize() + ENTRY_OVERHEAD_BYTES);
-        return TransactionContext.newBuilder()
+        TransactionContext transaction = TransactionContext.newBuilder()
                 .setStateMachine(this)
                 .setLogEntry(entry)
                 .setServerRole(role)
-                .setStateMachineContext(decoded(entry))
                 .build();
+        boolean soon = entry.getIndex() - getLastAppliedTermIndex().getIndex() <= READ_AHEAD_ENTRIES
+                && entry.getSerializedSize() <= READ_AHEAD_BYTES;
+        // The builder drops the context of an entry that has no request.
+        return soon ? transaction.setStateMachineContext(decoded(entry)) : transaction;
     }
 
     private Object decoded(LogEntryProto entry) {

@@ -84,7 +84,8 @@ final class RaftSettings {
         set(properties, "log.append-entries.compose.enabled", "false");
         // By default a JVM that pauses for a minute closes its server for good. A machine can be suspended for weeks.
         set(properties, "close.threshold", "36500d");
-        set(properties, "retrycache.expirytime", "10s");
+        // No request is ever repeated under its id. The collector would copy each cached answer again and again.
+        set(properties, "retrycache.expirytime", "100ms");
         return properties;
     }
 

@@ -143,7 +143,8 @@ public final class ProposalCodec {
         return !batch.conditions().isEmpty() || batch.operations().stream().anyMatch(Operation.Erase.class::isInstance);
     }
 
-    private static boolean hasRanges(Batch batch) {
+    /** Whether a batch has a condition on a range of keys. */
+    public static boolean hasRanges(Batch batch) {
         return batch.conditions().stream().anyMatch(Condition.RangeUnchanged.class::isInstance);
     }
 

@@ -127,11 +127,13 @@ public final class RulesVersionGate {
 
     /** Whether all members know the current rules. Waits up to a second for a member that was never asked. */
     public boolean isOpen() {
-        if (!unconfirmedPeers().stream().allMatch(peer -> awaited.contains(peer.getId()))) {
+        List<RaftPeer> unconfirmed = unconfirmedPeers();
+        if (!unconfirmed.isEmpty() && !unconfirmed.stream().allMatch(peer -> awaited.contains(peer.getId()))) {
             tick();
+            unconfirmed = unconfirmedPeers();
         }
         return !group.peers().isEmpty()
-                && unconfirmedPeers().isEmpty()
+                && unconfirmed.isEmpty()
                 && (group.shard() == 0 || cluster.get().isOpen());
     }
 
@@ -175,9 +177,10 @@ public final class RulesVersionGate {
             return batches;
         }
         if (isOpen()) {
-            boolean allSkip = allSkipDeletedKeys();
             for (Batch batch : batches) {
-                if (!allSkip || !database.get().engine().hasManyDeletedKeys(batch)) {
+                if (!ProposalCodec.hasRanges(batch)
+                        || !allSkipDeletedKeys()
+                        || !database.get().engine().hasManyDeletedKeys(batch)) {
                     batch.countingDeletedKeys();
                 }
             }

@@ -6,7 +6,9 @@ import io.blockdb.raft.group.MemberService.SubmitOutcome;
 import io.blockdb.raft.log.MergedProposal;
 import io.blockdb.raft.log.ProposalHeader;
 import java.io.IOException;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -71,8 +73,8 @@ public final class ProposalMerger {
     /** When the next round begins at the latest. */
     private long deadline;
 
-    /** When the timer calls next; null if it is not known to. */
-    private @Nullable Long wakeAt;
+    /** When the timer will call, the earliest time first. */
+    private final Deque<Long> wakeAt = new ArrayDeque<>();
 
     public ProposalMerger(Log log, Timer timer, LongSupplier nanoTime) {
         this.log = log;
@@ -126,14 +128,11 @@ public final class ProposalMerger {
 
     /** Has the timer call at a time, unless it calls sooner anyway. */
     private void wake(long time, long now) {
-        if (wakeAt == null || time - wakeAt < 0) {
-            wakeAt = time;
+        if (wakeAt.isEmpty() || time - wakeAt.getFirst() < 0) {
+            wakeAt.addFirst(time);
             timer.schedule(time - now, () -> {
                 synchronized (this) {
-                    if (wakeAt == null || wakeAt != time) {
-                        return;
-                    }
-                    wakeAt = null;
+                    wakeAt.remove(time);
                 }
                 appendDue();
             });

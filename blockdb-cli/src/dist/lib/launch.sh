@@ -154,6 +154,18 @@ prefer_collector() {
     esac
 }
 
+# prefer_huge_pages: puts heap and compiled code into huge pages, if Linux offers them and the collector is ours. A server
+# that waits between requests otherwise spends much of its time on translating addresses.
+prefer_huge_pages() {
+    modes=/sys/kernel/mm/transparent_hugepage/enabled
+    [ -r $modes ] && read -r modes <$modes || return 0
+    case $user_options in *LargePages*) return 0 ;; esac
+    case "$modes $java_options" in
+        *'[never]'*) ;;
+        *+UseG1GC*) prefer -XX:+UseTransparentHugePages ;;
+    esac
+}
+
 # user_chose_archive: whether the user's options decide about class archives. JDK 25 does not start with them and ours.
 user_chose_archive() {
     case $user_options in
@@ -183,6 +195,10 @@ java_flags() {
             prefer -XX:MaxRAMPercentage=50 -XX:+ExitOnOutOfMemoryError -XX:+PerfDisableSharedMem
             # With its default limits for inlining, the JIT compiler keeps a processor busy for a long time after a start.
             prefer -XX:FreqInlineSize=100 -XX:InlineSmallCode=1000 -XX:MaxInlineLevel=9
+            # What survives one collection is mostly the memtable and the Raft log, so copying it again only lengthens the
+            # pauses. The classes need about 70 MB, and each step of growth up to there would start a collection.
+            prefer -XX:MaxTenuringThreshold=1 -XX:MetaspaceSize=96m
+            prefer_huge_pages
             ;;
     esac
     # While another thread works on LZ4 or gzip, these JDKs cannot collect. After two tries they report a full heap.

@@ -227,6 +227,17 @@ final class LauncherIT {
     }
 
     @Test
+    void aServerAsksForHugePagesWhereLinuxOffersThemUnlessTheUserHasDecided() throws Exception {
+        String flag = "-XX:+UseTransparentHugePages";
+        Path modes = Path.of("/sys/kernel/mm/transparent_hugepage/enabled");
+        boolean offered = Files.isReadable(modes) && !Files.readString(modes).contains("[never]");
+        assertEquals(offered, javaArguments("X", "", "blockdb-server").contains(flag));
+        for (String choice : List.of("-XX:-UseTransparentHugePages", "-XX:+UseLargePages", "-XX:+UseZGC")) {
+            assertFalse(javaArguments("JAVA_TOOL_OPTIONS", choice, "blockdb-server").contains(flag), choice);
+        }
+    }
+
+    @Test
     void everyProgramWaitsForACollectionThatNativeCodeHoldsUp() throws Exception {
         for (String arguments : List.of(
                 javaArguments("X", "", "blockdb-cli", "get"),

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.TableName;
+import io.blockdb.db.duty.FollowUpExecutor;
 import io.blockdb.io.MemoryFileSystem;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -173,6 +174,45 @@ class CommitPipelineTest {
         }
         failsWith(DuplicateKeyException.class, duplicate);
         assertThrows(IllegalArgumentException.class, () -> putAsync(""));
+    }
+
+    /** Keeps the follow-ups for the test's thread. */
+    private record FollowUps(List<Runnable> tasks) implements FollowUpExecutor {
+        @Override
+        public void execute(Runnable task) {
+            task.run();
+        }
+
+        @Override
+        public void followUp(Runnable followUp, Runnable otherwise) {
+            tasks.add(followUp);
+        }
+    }
+
+    @Test
+    void aBorrowedThreadCommitsOneGroupAndPassesTheRestOn() throws Exception {
+        FollowUps followUps = new FollowUps(new ArrayList<>());
+        CompletableFuture<Commit> first = fixture.db.writeAsync(puts("a", 10), followUps);
+        CompletableFuture<Commit> second = fixture.db.writeAsync(puts("b", 10), followUps);
+
+        followUps.tasks().get(0).run();
+
+        assertTrue(first.isDone());
+        CommitFixture.get(second);
+        assertTrue(fixture.leaders.contains(Thread.currentThread()));
+        assertEquals(2, fixture.leaders.size());
+    }
+
+    @Test
+    void aLateFollowUpHoldsUpNoOtherWriter() throws Exception {
+        FollowUps followUps = new FollowUps(new ArrayList<>());
+        CompletableFuture<Commit> first = fixture.db.writeAsync(puts("a", 1), followUps);
+
+        CommitFixture.get(putAsync("b"));
+        CommitFixture.get(first);
+        followUps.tasks().get(0).run();
+
+        assertEquals(List.of(2), fixture.blockSizes(1));
     }
 
     @Test

@@ -106,6 +106,18 @@ class ProposalMergerTest {
     }
 
     @Test
+    void roundsThatOverlapShareOneTimerForTheirLimit() {
+        for (int i = 0; i < 20; i++) {
+            propose(Character.toString('a' + i));
+            if (i > 0) {
+                endRound();
+            }
+        }
+        assertEquals(20, entries.size());
+        assertEquals(1, timers.size());
+    }
+
+    @Test
     void busyMembersMeetInOneRoundUntilOneStaysAway() {
         propose("abc");
         endRound();

@@ -46,6 +46,42 @@ class CallLoopTest {
         writing.get();
     }
 
+    @Test
+    void anIdleWriterCommitsAndTakesFurtherWritesMeanwhile() throws Exception {
+        CompletableFuture<Thread> committing = new CompletableFuture<>();
+        CompletableFuture<Boolean> synced = new CompletableFuture<>();
+        loop.writer.execute(() -> {
+            writing.complete(Thread.currentThread());
+            loop.followUp(
+                    () -> {
+                        committing.complete(Thread.currentThread());
+                        synced.join();
+                    },
+                    () -> committing.cancel(false));
+        });
+        assertEquals(writing.get(), committing.get());
+        loop.writer.execute(() -> synced.complete(true));
+        synced.get();
+    }
+
+    @Test
+    void aCommitDoesNotWaitForTheNextWrite() throws Exception {
+        CompletableFuture<String> commit = new CompletableFuture<>();
+        CompletableFuture<String> seen = new CompletableFuture<>();
+        loop.writer.execute(() -> {
+            loop.writer.execute(() -> seen.complete(commit.getNow("not begun")));
+            loop.followUp(() -> commit.complete("here"), () -> commit.complete("elsewhere"));
+        });
+        assertEquals("elsewhere", seen.get());
+    }
+
+    @Test
+    void theLaneNeverCommits() throws Exception {
+        CompletableFuture<String> commit = new CompletableFuture<>();
+        loop.execute(() -> loop.followUp(() -> commit.complete("here"), () -> commit.complete("elsewhere")));
+        assertEquals("elsewhere", commit.get());
+    }
+
     private void stayBusy() {
         if (!writing.isDone()) {
             loop.execute(this::stayBusy);

@@ -11,7 +11,7 @@ import io.blockdb.postgres.rows.RowFormat;
 import io.blockdb.postgres.rows.TypeConverters;
 import io.blockdb.postgres.source.Source;
 import io.blockdb.postgres.source.SourceTable;
-import io.blockdb.postgres.source.Stamp;
+import io.blockdb.postgres.source.SourceDefinition;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -28,14 +28,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides how the rows in the log are read. The log describes a table before its first change, and again after each
- * {@code ALTER TABLE}. That description is from the time of the change, while the stamp is from some time after it. Where they
+ * {@code ALTER TABLE}. That description is from the time of the change, while the definition is from some time after it. Where they
  * disagree, a migration lies between them, even one that was undone.
  *
  * <p>Threading: one thread at a time.
  */
 final class RelationDecoder {
 
-    private final StampWatcher watcher;
+    private final MigrationWatcher watcher;
     private final RowStore store;
     private final TypeConverters types;
     private final HashSecret secret;
@@ -66,7 +66,7 @@ final class RelationDecoder {
             boolean wholeOldRows,
             boolean keysMayRepeat) {}
 
-    RelationDecoder(Source source, StampWatcher watcher, RowStore store, HashSecret secret) {
+    RelationDecoder(Source source, MigrationWatcher watcher, RowStore store, HashSecret secret) {
         this.watcher = watcher;
         this.store = store;
         this.types = new TypeConverters(source);
@@ -118,7 +118,7 @@ final class RelationDecoder {
         return targets.get(relation);
     }
 
-    /** Starts a doubt if the change contradicts the stamp. The caller has waited for a stamp from after it. */
+    /** Starts a doubt if the change contradicts the definition. The caller has waited for a definition from after it. */
     Target targetOf(TableName name, LogMessage.Change change) throws IOException, SQLException {
         List<Long> partitions = notePartitions(change.relation());
         SourceTable found = watcher.found(name);
@@ -130,14 +130,14 @@ final class RelationDecoder {
         while (target == null || !isCurrent(target)) {
             target = build(name, Objects.requireNonNull(relations.get(change.relation())));
             targets.put(change.relation(), target);
-            if (!target.state().stamp().composites().isEmpty()) {
-                // The attributes were read after the stamp. Only another reading shows that they belong to it.
+            if (!target.state().definition().composites().isEmpty()) {
+                // The attributes were read after the definition. Only another reading shows that they belong to it.
                 watcher.read(List.of(name));
             }
         }
         RowFormat format = target.format();
-        if (format != null && !target.state().stamp().labels().isEmpty() && format.hasUnknownLabel(change.after())) {
-            // A label that was added, used and renamed between two readings looks like a new one in the stamp.
+        if (format != null && !target.state().definition().labels().isEmpty() && format.hasUnknownLabel(change.after())) {
+            // A label that was added, used and renamed between two readings looks like a new one in the definition.
             watcher.doubt(name, Doubt.Cause.MIGRATION);
         }
         return target;
@@ -146,7 +146,7 @@ final class RelationDecoder {
     @SuppressWarnings("ReferenceEquality") // Both are replaced only when they change, and this runs for each row.
     private boolean isCurrent(Target target) {
         TableState state = store.state().table(target.name());
-        return state.stamp() == target.state().stamp()
+        return state.definition() == target.state().definition()
                 && state.choice() == target.state().choice()
                 && hasOtherComposites(target.name(), state) == target.compositesAsText();
     }
@@ -156,15 +156,15 @@ final class RelationDecoder {
         return doubt != null
                 && !Objects.requireNonNull(watcher.freshness(name)).isPastCut()
                 && (watcher.found(name) == null
-                        || !doubt.before().composites().equals(state.stamp().composites()));
+                        || !doubt.before().composites().equals(state.definition().composites()));
     }
 
     private Target build(TableName name, LogMessage.Relation relation) throws IOException, SQLException {
         TableState state = store.state().table(name);
-        Stamp stamp = state.stamp();
+        SourceDefinition definition = state.definition();
         List<RowFormat.Column> columns = relation.columns();
         List<String> key = findKey(relation, state);
-        if (!isPrefix(columns, stamp) || key.isEmpty() || !key.equals(stamp.key())) {
+        if (!isPrefix(columns, definition) || key.isEmpty() || !key.equals(definition.key())) {
             watcher.doubt(name, Doubt.Cause.MIGRATION);
         }
         SourceTable found = watcher.found(name);
@@ -172,7 +172,7 @@ final class RelationDecoder {
         watcher.leaveOutUnseenSecrets(name, names, key);
         state = store.state().table(name);
         ColumnFilter filter = state.choice()
-                .forLog(stamp.numberedColumns(), found == null ? -1 : stamp.lastNumber(), names, key, secret);
+                .forLog(definition.numberedColumns(), found == null ? -1 : definition.lastNumber(), names, key, secret);
         boolean asText = hasOtherComposites(name, store.state().table(name));
         types.forgetUserTypes(asText);
         Set<Long> keyOnly = keyOnlyPartitions.get(relation.oid());
@@ -188,10 +188,10 @@ final class RelationDecoder {
                 relation.fullIdentity() && found != null && found.deferrable());
     }
 
-    /** A row from before a column was appended has the stamp's first columns. */
-    private static boolean isPrefix(List<RowFormat.Column> columns, Stamp stamp) {
-        return columns.size() <= stamp.columns().size()
-                && RowFormat.columnsOf(stamp).subList(0, columns.size()).equals(columns);
+    /** A row from before a column was appended has the definition's first columns. */
+    private static boolean isPrefix(List<RowFormat.Column> columns, SourceDefinition definition) {
+        return columns.size() <= definition.columns().size()
+                && RowFormat.columnsOf(definition).subList(0, columns.size()).equals(columns);
     }
 
     /** The key's columns in their order, under the names that the rows have. Empty if they cannot be identified. */
@@ -199,38 +199,38 @@ final class RelationDecoder {
         List<String> names =
                 relation.columns().stream().map(RowFormat.Column::name).toList();
         Doubt doubt = state.doubt();
-        List<Stamp> stamps = Stream.of(state.stamp(), doubt == null ? state.stamp() : doubt.before())
-                .filter(stamp -> !stamp.key().isEmpty())
+        List<SourceDefinition> definitions = Stream.of(state.definition(), doubt == null ? state.definition() : doubt.before())
+                .filter(definition -> !definition.key().isEmpty())
                 .toList();
         // The log flags the key's columns without their order. Under FULL it flags all columns.
         List<String> flagged =
                 names.stream().filter(relation.identity()::contains).toList();
-        for (Stamp stamp : stamps) {
-            if (flagged.containsAll(stamp.key())
-                    && (relation.fullIdentity() || flagged.size() == stamp.key().size())) {
-                return stamp.key();
+        for (SourceDefinition definition : definitions) {
+            if (flagged.containsAll(definition.key())
+                    && (relation.fullIdentity() || flagged.size() == definition.key().size())) {
+                return definition.key();
             }
         }
-        for (Stamp stamp : stamps) {
-            List<Integer> positions = stamp.keyPositions();
+        for (SourceDefinition definition : definitions) {
+            List<Integer> positions = definition.keyPositions();
             if (!relation.fullIdentity() && positions.size() == flagged.size()) {
                 // A rename keeps the order of the columns.
                 List<Integer> sorted = positions.stream().sorted().toList();
                 return positions.stream().map(sorted::indexOf).map(flagged::get).toList();
-            } else if (relation.fullIdentity() && hasKeyAt(relation, stamp)) {
+            } else if (relation.fullIdentity() && hasKeyAt(relation, definition)) {
                 return positions.stream().map(names::get).toList();
             }
         }
         return relation.fullIdentity() ? List.of() : flagged;
     }
 
-    /** Whether the rows have the stamp's types up to the last column of its key, so that only names can differ. */
-    private static boolean hasKeyAt(LogMessage.Relation relation, Stamp stamp) {
-        int length = Collections.max(stamp.keyPositions()) + 1;
-        return stamp.lastNumber() > 0
+    /** Whether the rows have the definition's types up to the last column of its key, so that only names can differ. */
+    private static boolean hasKeyAt(LogMessage.Relation relation, SourceDefinition definition) {
+        int length = Collections.max(definition.keyPositions()) + 1;
+        return definition.lastNumber() > 0
                 && length <= relation.columns().size()
                 && IntStream.range(0, length)
                         .allMatch(i -> relation.columns().get(i).type()
-                                == stamp.columns().get(i).type());
+                                == definition.columns().get(i).type());
     }
 }

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>The row is unknown. The change is marked.
  * </ul>
  */
-record RowJudge(StampWatcher watcher, RowStore store, Supplier<Stream<RowKey>> upcoming) {
+record RowJudge(MigrationWatcher watcher, RowStore store, Supplier<Stream<RowKey>> upcoming) {
 
     /**
      * What must happen before a change is written.
@@ -162,7 +162,7 @@ record RowJudge(StampWatcher watcher, RowStore store, Supplier<Stream<RowKey>> u
         TableState table = store.state().table(key.table());
         // Under a redefined key, even a record that exists may be that of another row.
         boolean suspect = !store.get(key, upcoming).exists()
-                || !table.stamp().hasKeyOf(Objects.requireNonNull(table.doubt()).before());
+                || !table.definition().hasKeyOf(Objects.requireNonNull(table.doubt()).before());
         return suspect && freshness.mayHideErasedRow(store, key.table());
     }
 }

@@ -62,7 +62,7 @@ final class SourceTransaction {
     private final LogMessage.Begin begin;
     private final Position start;
     private final RowJudge judge;
-    private final StampWatcher watcher;
+    private final MigrationWatcher watcher;
     private final RowStore store;
     private final Position.Partial resumed;
     private final Map<String, String> details = new HashMap<>();

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A slot that is behind the position first repeats transactions. The last of these must be the one that the position
  * names. That finds a source which was restored with its slot, and whose log has since grown beyond the position.
  *
- * <p>It takes messages from the stream before it needs them. One reading of the stamps, and one request for records, then
+ * <p>It takes messages from the stream before it needs them. One reading of the definitions, and one request for records, then
  * serve many transactions.
  *
  * <p>The last message of a transaction may change its author, and an author can never be corrected. So each transaction is read to
@@ -41,7 +41,7 @@ public final class TransactionAssembler implements Closeable {
     private static final int AHEAD_MESSAGES_MAX = 4_000;
     private static final int AHEAD_WEIGHT_MAX = 1 << 20;
 
-    private final StampWatcher watcher;
+    private final MigrationWatcher watcher;
     private final RelationDecoder decoder;
     private final RowJudge judge;
     private final TableFamilies families;
@@ -68,11 +68,11 @@ public final class TransactionAssembler implements Closeable {
     /**
      * Begins at the position of the store.
      *
-     * @param watcher has read all stamps
+     * @param watcher has read all definitions
      * @param slotLsn where the slot begins
      */
     public TransactionAssembler(
-            Source source, StampWatcher watcher, RowStore store, HashSecret secret, long slotLsn, long until) {
+            Source source, MigrationWatcher watcher, RowStore store, HashSecret secret, long slotLsn, long until) {
         this.watcher = watcher;
         this.decoder = new RelationDecoder(source, watcher, store, secret);
         this.judge = new RowJudge(watcher, store, this::upcomingKeys);
@@ -217,7 +217,7 @@ public final class TransactionAssembler implements Closeable {
     }
 
     /**
-     * Counts a change, and returns its table once the stamp is from after it. Returns null if the ledger has the change, or does
+     * Counts a change, and returns its table once the definition is from after it. Returns null if the ledger has the change, or does
      * not follow the table. All changes are counted, because a partial position must mean the same with other tables.
      */
     private @Nullable TableName nextChange(long relation) throws IOException, SQLException {

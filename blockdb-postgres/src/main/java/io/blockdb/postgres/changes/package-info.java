@@ -1,5 +1,5 @@
 /**
- * Turns the messages of the log into parts for the ledger ({@code TransactionAssembler}). {@code StampWatcher} notices
+ * Turns the messages of the log into parts for the ledger ({@code TransactionAssembler}). {@code MigrationWatcher} notices
  * migrations first, and {@code RowJudge} decides which changes get a mark.
  */
 @NullMarked

@@ -3,7 +3,7 @@ package io.blockdb.postgres.check;
 import io.blockdb.base.TableName;
 import io.blockdb.postgres.LedgerServer;
 import io.blockdb.postgres.changes.KeySet;
-import io.blockdb.postgres.changes.StampWatcher;
+import io.blockdb.postgres.changes.MigrationWatcher;
 import io.blockdb.postgres.changes.TransactionAssembler;
 import io.blockdb.postgres.columns.HashSecret;
 import io.blockdb.postgres.compare.TableComparison;
@@ -28,7 +28,7 @@ import io.blockdb.postgres.source.Publication;
 import io.blockdb.postgres.source.Source;
 import io.blockdb.postgres.source.SourceCatalog;
 import io.blockdb.postgres.source.SourceTable;
-import io.blockdb.postgres.source.Stamp;
+import io.blockdb.postgres.source.SourceDefinition;
 import io.blockdb.postgres.sql.SqlSession;
 import io.blockdb.service.Moment;
 import io.blockdb.text.UsageException;
@@ -64,7 +64,7 @@ public record FollowCheck(Source source, LedgerServer server, HashSecret secret,
             source.requireSlot(source.name().inSource(), Long.MAX_VALUE);
             new Publication(source).requireSame(position.state().publication());
             LedgerOverlay overlay = overlay(moment, position);
-            StampWatcher watcher = new StampWatcher(source, overlay, progress, false);
+            MigrationWatcher watcher = new MigrationWatcher(source, overlay, progress, false);
             watcher.readAll();
             List<TableName> wanted =
                     named.isEmpty() ? overlay.state().followed() : findFollowed(source, overlay.state(), named);
@@ -149,9 +149,9 @@ public record FollowCheck(Source source, LedgerServer server, HashSecret secret,
             Position position = position(moment);
             long slotLsn = source.requireSlot(slot, position.lsn());
             LedgerOverlay overlay = overlay(moment, position);
-            StampWatcher watcher = new StampWatcher(source, overlay, progress, false);
+            MigrationWatcher watcher = new MigrationWatcher(source, overlay, progress, false);
             watcher.readAll();
-            // These stamps are from before the snapshot. If they still hold after the last chunk, they are the
+            // These definitions are from before the snapshot. If they still hold after the last chunk, they are the
             // snapshot's.
             Map<TableName, SourceTable> tables = new TreeMap<>();
             for (TableName name : overlay.state().followed()) {
@@ -160,7 +160,7 @@ public record FollowCheck(Source source, LedgerServer server, HashSecret secret,
                     if (table.problem() != null) {
                         throw table.problem();
                     }
-                    requireShowableKey(name, table.stamp(), overlay.state().table(name));
+                    requireShowableKey(name, table.definition(), overlay.state().table(name));
                     tables.put(name, table);
                 }
             }
@@ -195,10 +195,10 @@ public record FollowCheck(Source source, LedgerServer server, HashSecret secret,
     }
 
     /** The check would send such keys to BlockDB, and print them. */
-    private void requireShowableKey(TableName name, Stamp stamp, TableState known) {
-        if (known.choice().forRows(stamp.numberedColumns(), stamp.key(), secret).exposesKey()) {
+    private void requireShowableKey(TableName name, SourceDefinition definition, TableState known) {
+        if (known.choice().forRows(definition.numberedColumns(), definition.key(), secret).exposesKey()) {
             throw FollowException.refusal(
-                    "the key " + stamp.key() + " of " + name + " has a column that is left out",
+                    "the key " + definition.key() + " of " + name + " has a column that is left out",
                     "Check the other tables with --table");
         }
     }
@@ -219,7 +219,7 @@ public record FollowCheck(Source source, LedgerServer server, HashSecret secret,
                     .read(List.of(table.oid()))
                     .tables()
                     .get(table.oid());
-            if (now == null || !now.stamp().equals(table.stamp()) || !now.name().equals(table.name())) {
+            if (now == null || !now.definition().equals(table.definition()) || !now.name().equals(table.name())) {
                 return false;
             } else if (chunk == null) {
                 if (patience.isDue()) {

@@ -7,7 +7,7 @@ import io.blockdb.base.TableName;
 import io.blockdb.base.TimeText;
 import io.blockdb.postgres.LedgerServer;
 import io.blockdb.postgres.Report;
-import io.blockdb.postgres.changes.StampWatcher;
+import io.blockdb.postgres.changes.MigrationWatcher;
 import io.blockdb.postgres.columns.ColumnChoice;
 import io.blockdb.postgres.columns.FollowOption;
 import io.blockdb.postgres.columns.SourceColumn;
@@ -109,7 +109,7 @@ public final class FollowStatus implements Report {
             problems.add(e.withStatements());
             return false;
         }
-        StampWatcher.findGaps(state, state.followed(), new SourceCatalog(source).read(state.oids(state.followed())))
+        MigrationWatcher.findGaps(state, state.followed(), new SourceCatalog(source).read(state.oids(state.followed())))
                 .values()
                 .stream()
                 .distinct()
@@ -181,7 +181,7 @@ public final class FollowStatus implements Report {
         List<String> choices = new ArrayList<>();
         for (TableName table : state.followed()) {
             ColumnChoice choice = state.table(table).choice();
-            List<String> hidden = state.table(table).stamp().numberedColumns().stream()
+            List<String> hidden = state.table(table).definition().numberedColumns().stream()
                     .filter(choice::hides)
                     .map(SourceColumn::name)
                     .toList();

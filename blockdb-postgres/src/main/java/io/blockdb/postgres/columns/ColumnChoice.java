@@ -164,17 +164,17 @@ public record ColumnChoice(
     /**
      * The recorded columns that an undecided column of the log may have become by a rename.
      *
-     * @param stamp the columns at a time after the rows
+     * @param definition the columns at a time after the rows
      * @param lastNumber the highest number that was given out by then
      * @param names the columns of the rows
      */
     public List<SourceColumn> possiblyRenamedFromUndecided(
-            List<SourceColumn> stamp, int lastNumber, List<String> names) {
-        if (Collections.indexOfSubList(stamp.stream().map(SourceColumn::name).toList(), names) == 0) {
+            List<SourceColumn> definition, int lastNumber, List<String> names) {
+        if (Collections.indexOfSubList(definition.stream().map(SourceColumn::name).toList(), names) == 0) {
             return List.of();
         }
-        ColumnPositions positions = new ColumnPositions(settledNumbers, numbers(stamp), lastNumber, names.size());
-        return stamp.stream()
+        ColumnPositions positions = new ColumnPositions(settledNumbers, numbers(definition), lastNumber, names.size());
+        return definition.stream()
                 .filter(column -> !hides(column))
                 .filter(column -> IntStream.of(positions.of(column.number()))
                         .mapToObj(names::get)
@@ -250,23 +250,23 @@ public record ColumnChoice(
      * The filter for rows of the log. The log gives only names, and these may be from between two renames that nobody saw. So
      * it works out which numbers each position can have, and shows a position only if none of them is hidden.
      *
-     * @param stamp the columns at a time after the rows. For a dropped table, the last ones that are known
+     * @param definition the columns at a time after the rows. For a dropped table, the last ones that are known
      * @param lastNumber the highest number that was given out by then; -1 for a dropped table
      * @param names the columns of the rows
      */
     public ColumnFilter forLog(
-            List<SourceColumn> stamp, int lastNumber, List<String> names, List<String> keyColumns, HashSecret secret) {
+            List<SourceColumn> definition, int lastNumber, List<String> names, List<String> keyColumns, HashSecret secret) {
         if (isAll()) {
             return ColumnFilter.NONE;
         }
-        Set<Integer> survivors = numbers(stamp);
+        Set<Integer> survivors = numbers(definition);
         int last = lastNumber;
         if (lastNumber < 0) {
             // Nobody saw the table's end. If the names still agree, we trust them. Otherwise only the key has survived.
             last = Stream.concat(survivors.stream(), settledNumbers.stream()).reduce(0, Math::max) + names.size();
-            List<String> known = stamp.stream().map(SourceColumn::name).toList();
+            List<String> known = definition.stream().map(SourceColumn::name).toList();
             if (Collections.indexOfSubList(names, known) != 0) {
-                survivors = numbers(stamp.stream()
+                survivors = numbers(definition.stream()
                         .filter(column -> keyColumns.contains(column.name()))
                         .toList());
             }

@@ -2,7 +2,7 @@ package io.blockdb.postgres.compare;
 
 import io.blockdb.base.TableName;
 import io.blockdb.postgres.changes.Freshness;
-import io.blockdb.postgres.changes.StampWatcher;
+import io.blockdb.postgres.changes.MigrationWatcher;
 import io.blockdb.postgres.columns.HashSecret;
 import io.blockdb.postgres.ledger.LedgerWriter;
 import io.blockdb.postgres.progress.FollowProgress;
@@ -14,7 +14,7 @@ import io.blockdb.postgres.source.FollowException;
 import io.blockdb.postgres.source.Interval;
 import io.blockdb.postgres.source.Source;
 import io.blockdb.postgres.source.SourceTable;
-import io.blockdb.postgres.source.Stamp;
+import io.blockdb.postgres.source.SourceDefinition;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -46,7 +46,7 @@ public final class Comparisons {
     private static final Duration HALTED_PAUSE = Duration.ofMinutes(5);
 
     private final Source source;
-    private final StampWatcher watcher;
+    private final MigrationWatcher watcher;
     private final LedgerWriter writer;
     private final HashSecret secret;
     private final FollowProgress progress;
@@ -60,7 +60,7 @@ public final class Comparisons {
     /** The last watermark, or 0 if the last step had nothing to do. */
     private long watermark;
 
-    /** The state when it was emitted. Changes after the watermark have at least the columns of these stamps. */
+    /** The state when it was emitted. Changes after the watermark have at least the columns of these definitions. */
     private FollowState beforeWatermark;
 
     private static final class Job {
@@ -78,7 +78,7 @@ public final class Comparisons {
     }
 
     public Comparisons(
-            Source source, StampWatcher watcher, LedgerWriter writer, HashSecret secret, FollowProgress progress) {
+            Source source, MigrationWatcher watcher, LedgerWriter writer, HashSecret secret, FollowProgress progress) {
         this.source = source;
         this.watcher = watcher;
         this.writer = writer;
@@ -151,8 +151,8 @@ public final class Comparisons {
                 freshness.passCut();
                 TableState table = writer.state().table(name);
                 if (!table.choice().isAll()) {
-                    Stamp stamp = beforeWatermark.table(name).stamp();
-                    settled.put(name, table.with(table.choice().settled(stamp.numberedColumns())));
+                    SourceDefinition definition = beforeWatermark.table(name).definition();
+                    settled.put(name, table.with(table.choice().settled(definition.numberedColumns())));
                 }
             }
         });
@@ -209,7 +209,7 @@ public final class Comparisons {
             FollowException e = halt.refusal;
             SourceTable table = watcher.found(name);
             // What the catalog shows costs nothing to check again.
-            job.pause = new Interval(table != null && table.problem() != null ? Position.STAMP_PERIOD : HALTED_PAUSE);
+            job.pause = new Interval(table != null && table.problem() != null ? Position.CATALOG_PERIOD : HALTED_PAUSE);
             job.halt = e;
             storeHalt(name, e.problem());
             progress.warn("the comparison of " + name + " is halted: " + e.withStatements());

@@ -4,7 +4,7 @@ import io.blockdb.base.TableName;
 import io.blockdb.base.TimeText;
 import io.blockdb.postgres.changes.Freshness;
 import io.blockdb.postgres.changes.KeySet;
-import io.blockdb.postgres.changes.StampWatcher;
+import io.blockdb.postgres.changes.MigrationWatcher;
 import io.blockdb.postgres.columns.HashSecret;
 import io.blockdb.postgres.ledger.LedgerWriter;
 import io.blockdb.postgres.progress.FollowProgress;
@@ -25,7 +25,7 @@ import io.blockdb.postgres.source.FollowException;
 import io.blockdb.postgres.source.JsonText;
 import io.blockdb.postgres.source.Source;
 import io.blockdb.postgres.source.SourceTable;
-import io.blockdb.postgres.source.Stamp;
+import io.blockdb.postgres.source.SourceDefinition;
 import io.blockdb.text.CountFormat;
 import java.io.IOException;
 import java.sql.SQLException;
@@ -87,7 +87,7 @@ public final class TableRepair {
     }
 
     private final Source source;
-    private final StampWatcher watcher;
+    private final MigrationWatcher watcher;
     private final LedgerWriter writer;
     private final HashSecret secret;
     private final FollowProgress progress;
@@ -137,7 +137,7 @@ public final class TableRepair {
     /** The stream must have passed the table's cut. */
     TableRepair(
             Source source,
-            StampWatcher watcher,
+            MigrationWatcher watcher,
             LedgerWriter writer,
             HashSecret secret,
             FollowProgress progress,
@@ -221,14 +221,14 @@ public final class TableRepair {
     }
 
     private void requireComparable(SourceTable table) throws HaltException {
-        Stamp stamp = table.stamp();
+        SourceDefinition definition = table.definition();
         if (table.problem() != null) {
             throw new HaltException(table.problem());
         } else if (state().choice()
-                .forRows(stamp.numberedColumns(), stamp.key(), secret)
+                .forRows(definition.numberedColumns(), definition.key(), secret)
                 .exposesKey()) {
             throw new HaltException(FollowException.refusal(
-                    "the key " + stamp.key() + " of " + name + " has a column that is left out",
+                    "the key " + definition.key() + " of " + name + " has a column that is left out",
                     "Give the table another key, or run follow with --remove --table " + name));
         }
     }
@@ -250,7 +250,7 @@ public final class TableRepair {
             progress.note(isCopy() ? "copying " + name : "comparing " + name + ": " + doubt.cause().text);
             records = writer.scan(name);
         }
-        boolean rekeyed = !state().stamp().hasKeyOf(doubt.before());
+        boolean rekeyed = !state().definition().hasKeyOf(doubt.before());
         boolean keysMayDiffer =
                 rekeyed || (doubt.cause() != Doubt.Cause.UNCERTAIN && (rewritten || !comparison.events()));
         for (int left = SCAN_MAX; probe == null && (keysMayDiffer || !hasStaleRecords); left--) {
@@ -288,7 +288,7 @@ public final class TableRepair {
     private Step accept(ChunkReader.@Nullable Chunk read, SourceTable table) throws IOException, SQLException {
         disturbancesAtChunk = freshness.disturbances();
         watcher.read(List.of(name));
-        chunk = isCurrent() && state().stamp().equals(table.stamp()) ? read : null;
+        chunk = isCurrent() && state().definition().equals(table.definition()) ? read : null;
         return chunk == null ? Step.BLOCKED : Step.WORKED;
     }
 
@@ -447,7 +447,7 @@ public final class TableRepair {
             // The break comes first, because after a crash the written rows would differ no more.
             writer.storeUndatedGap(name);
         }
-        Map<String, String> details = new HashMap<>(StampWatcher.describe(doubt));
+        Map<String, String> details = new HashMap<>(MigrationWatcher.describe(doubt));
         details.put("table", JsonText.quote(name.toString()));
         if (complete) {
             details.put("until", JsonText.quote(TimeText.of(position.latest())));

@@ -4,7 +4,7 @@ import io.blockdb.client.wire.ApiProblem;
 import io.blockdb.client.wire.CallException;
 import io.blockdb.db.RefusedException;
 import io.blockdb.postgres.LedgerServer;
-import io.blockdb.postgres.changes.StampWatcher;
+import io.blockdb.postgres.changes.MigrationWatcher;
 import io.blockdb.postgres.changes.TransactionAssembler;
 import io.blockdb.postgres.columns.Selection;
 import io.blockdb.postgres.compare.Comparisons;
@@ -173,7 +173,7 @@ public final class Follower {
      */
     private void stream(Source source, LedgerWriter writer, @Nullable TableAdmission admission)
             throws IOException, SQLException {
-        StampWatcher watcher = new StampWatcher(source, writer, progress, admission != null);
+        MigrationWatcher watcher = new MigrationWatcher(source, writer, progress, admission != null);
         Comparisons comparisons = new Comparisons(source, watcher, writer, selection.secret(), progress);
         SourceClock clock = new SourceClock(source, watcher, writer);
         long backlogEnd = clock.read();
@@ -189,7 +189,7 @@ public final class Follower {
                         Long.MAX_VALUE)) {
             started = true;
             Interval queueing = new Interval(QUEUE_TIME);
-            Interval catalog = new Interval(Position.STAMP_PERIOD);
+            Interval catalog = new Interval(Position.CATALOG_PERIOD);
             // Whether a comparison has run since the clock was read, and whether it was read for the last time.
             boolean compared = false;
             boolean stopped = false;

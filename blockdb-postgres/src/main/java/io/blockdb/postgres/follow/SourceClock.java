@@ -1,6 +1,6 @@
 package io.blockdb.postgres.follow;
 
-import io.blockdb.postgres.changes.StampWatcher;
+import io.blockdb.postgres.changes.MigrationWatcher;
 import io.blockdb.postgres.compare.Comparisons;
 import io.blockdb.postgres.ledger.LedgerWriter;
 import io.blockdb.postgres.records.Position;
@@ -22,7 +22,7 @@ final class SourceClock {
     private static final Duration PERIOD = Duration.ofMinutes(1);
 
     private final Source source;
-    private final StampWatcher watcher;
+    private final MigrationWatcher watcher;
     private final LedgerWriter writer;
     private final Interval period = new Interval(PERIOD);
     private long micros;
@@ -30,13 +30,13 @@ final class SourceClock {
     /** 0 once the time is recorded. */
     private long watermark;
 
-    SourceClock(Source source, StampWatcher watcher, LedgerWriter writer) {
+    SourceClock(Source source, MigrationWatcher watcher, LedgerWriter writer) {
         this.source = source;
         this.watcher = watcher;
         this.writer = writer;
     }
 
-    /** Reads the present time and all stamps. Returns an LSN after all earlier commits. */
+    /** Reads the present time and all definitions. Returns an LSN after all earlier commits. */
     long read() throws IOException, SQLException {
         writer.flush();
         micros = Long.parseLong(source.sql().value("SELECT (extract(epoch FROM now()) * 1000000)::int8"));

@@ -5,7 +5,7 @@
  * that never existed. The application does not wait for the follower, except that DDL may wait for one chunk.
  *
  * <p>{@code Follower} drives it, in one thread. Changes go from {@code ChangeStream} through {@code TransactionAssembler} and
- * {@code SourceTransaction} to {@code LedgerWriter}. {@code StampWatcher} notices migrations, {@code RowJudge} decides about
+ * {@code SourceTransaction} to {@code LedgerWriter}. {@code MigrationWatcher} notices migrations, {@code RowJudge} decides about
  * marks, and {@code Comparisons} repairs and copies tables between transactions. The check runs the same classes over a
  * {@code LedgerOverlay} in memory.
  *
@@ -15,7 +15,7 @@
  *   <li><b>Exactly once.</b> Each batch writes the {@code Position}, on the condition that nobody else has. The slot is confirmed
  *       only up to a durable position. A restart needs nothing but the ledger and the slot.
  *   <li><b>A table is its id.</b> Names decide nothing in the stream, so a rename loses no change.
- *   <li><b>Notice before writing.</b> A change is applied only after a reading of its table's {@code Stamp} that sees its
+ *   <li><b>Notice before writing.</b> A change is applied only after a reading of its table's {@code SourceDefinition} that sees its
  *       transaction. Any difference that could hide changed rows starts a {@code Doubt}, which is durable first.
  *   <li><b>Outside a doubt, each record is its row at the position.</b> It may only lack appended columns that are null.
  *   <li><b>Inside a doubt, only fresh records are.</b> {@code Freshness} says which. No value of a stale record is carried over. A

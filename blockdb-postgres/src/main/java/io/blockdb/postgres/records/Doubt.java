@@ -2,7 +2,7 @@ package io.blockdb.postgres.records;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.blockdb.client.wire.ResponseFields;
-import io.blockdb.postgres.source.Stamp;
+import io.blockdb.postgres.source.SourceDefinition;
 import java.io.IOException;
 import java.util.Locale;
 
@@ -11,10 +11,10 @@ import java.util.Locale;
  * written, and only a whole comparison ends it. Several causes that overlap are one doubt.
  *
  * @param since the source's last time without the doubt that the follower knows of, in microseconds; 0 if it knows none
- * @param before the stamp at that time
+ * @param before the definition at that time
  * @param halt why the comparison cannot go on until a person acts; empty if it can
  */
-public record Doubt(Cause cause, long since, Stamp before, String halt) {
+public record Doubt(Cause cause, long since, SourceDefinition before, String halt) {
 
     /** What a change says about itself when the row before it is unknown. {@code Author.matches} knows both texts. */
     public enum Mark {
@@ -65,7 +65,7 @@ public record Doubt(Cause cause, long since, Stamp before, String halt) {
         return new Doubt(
                 Cause.valueOf(json.text("cause").toUpperCase(Locale.ROOT)),
                 json.number("since"),
-                Stamp.parse(json.object("before")),
+                SourceDefinition.parse(json.object("before")),
                 json.text("halt"));
     }
 }

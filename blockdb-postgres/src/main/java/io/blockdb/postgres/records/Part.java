@@ -45,7 +45,7 @@ public record Part(
     /** The rows as they were before a transaction, where the records differed from them. */
     public static final String MIGRATION = "migration";
 
-    /** A table has a new stamp or name, or its doubt begins. */
+    /** A table has a new definition or name, or its doubt begins. */
     public static final String SCHEMA = "schema";
 
     public static final String DROPPED = "dropped";

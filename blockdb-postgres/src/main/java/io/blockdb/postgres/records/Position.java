@@ -42,8 +42,8 @@ public record Position(
     /** Followed by a table's name in the ledger, it is the key of that table's state. */
     public static final String TABLE_PREFIX = SourceRecords.TABLE_PREFIX;
 
-    /** How often all stamps are read, so that a migration without any later change is noticed too. */
-    public static final Duration STAMP_PERIOD = Duration.ofSeconds(10);
+    /** How often all definitions are read, so that a migration without any later change is noticed too. */
+    public static final Duration CATALOG_PERIOD = Duration.ofSeconds(10);
 
     public static final LogMessage.Begin NO_TRANSACTION = new LogMessage.Begin(0, 0, 0);
 
@@ -77,9 +77,9 @@ public record Position(
         return (latest + 999_999) / 1_000_000;
     }
 
-    /** A follower that had recorded a commit of some time had read all stamps after the returned time. */
+    /** A follower that had recorded a commit of some time had read all definitions after the returned time. */
     public static long checkedBefore(long latest) {
-        return Math.max(0, latest - 2 * TimeUnit.SECONDS.toMicros(STAMP_PERIOD.toSeconds()));
+        return Math.max(0, latest - 2 * TimeUnit.SECONDS.toMicros(CATALOG_PERIOD.toSeconds()));
     }
 
     /** @param reached the ledger has every change up to this time of the source; 0 if that is not known */

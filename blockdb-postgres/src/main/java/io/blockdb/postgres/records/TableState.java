@@ -8,7 +8,7 @@ import io.blockdb.postgres.columns.SourceColumn;
 import io.blockdb.postgres.source.FollowException;
 import io.blockdb.postgres.source.JsonText;
 import io.blockdb.postgres.source.SourceTable;
-import io.blockdb.postgres.source.Stamp;
+import io.blockdb.postgres.source.SourceDefinition;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  * @param oids PostgreSQL's tables that were followed into it, the present one first. Only an id decides where a change goes
  * @param names the names that these have had in PostgreSQL, the present one first
  * @param membership the id of its place in the publication. After any change of it, the log may lack changes
- * @param stamp the newest that was read. It may be ahead of the position
- * @param choice its numbers are those of the stamp
+ * @param definition the newest that was read. It may be ahead of the position
+ * @param choice its numbers are those of the definition
  * @param awaitsRestored whether its successor is the same table after a restore, and nobody has chosen columns since
  * @param doubt null if each record equals its row at the position, apart from appended nulls
  */
@@ -36,10 +36,13 @@ public record TableState(
         List<String> names,
         Status status,
         long membership,
-        Stamp stamp,
+        SourceDefinition definition,
         ColumnChoice choice,
         boolean awaitsRestored,
         @Nullable Doubt doubt) {
+
+    /** The field of a stored state that has the definition. Ledgers have this name, so it never changes. */
+    static final String DEFINITION_FIELD = "stamp";
 
     /** The id of a table that the present database does not have. */
     public static final long NO_OID = 0;
@@ -64,10 +67,10 @@ public record TableState(
                 first(found.name(), former == null ? List.of() : former.names),
                 Status.FOLLOWED,
                 found.membership(),
-                found.stamp(),
+                found.definition(),
                 choice,
                 false,
-                new Doubt(cause, 0, former == null ? found.stamp() : former.stamp, ""));
+                new Doubt(cause, 0, former == null ? found.definition() : former.definition, ""));
     }
 
     private static <T> List<T> first(T newest, List<T> older) {
@@ -92,9 +95,9 @@ public record TableState(
         return oid() == NO_OID && sourceName().equals(name);
     }
 
-    /** Takes the name and the stamp of a new reading. The caller decides whether that starts a doubt. */
+    /** Takes the name and the definition of a new reading. The caller decides whether that starts a doubt. */
     public TableState seenAs(SourceTable found) {
-        Stamp now = found.stamp();
+        SourceDefinition now = found.definition();
         return new TableState(
                 events,
                 oids,
@@ -111,7 +114,7 @@ public record TableState(
     public TableState doubted(Doubt.Cause cause, long since) {
         return with(
                 doubt == null
-                        ? new Doubt(cause, since, stamp, "")
+                        ? new Doubt(cause, since, definition, "")
                         : new Doubt(
                                 Collections.max(List.of(cause, doubt.cause())),
                                 doubt.since(),
@@ -120,7 +123,7 @@ public record TableState(
     }
 
     public TableState with(@Nullable Doubt changed) {
-        return new TableState(events, oids, names, status, membership, stamp, choice, awaitsRestored, changed);
+        return new TableState(events, oids, names, status, membership, definition, choice, awaitsRestored, changed);
     }
 
     public TableState with(ColumnChoice changed) {
@@ -130,7 +133,7 @@ public record TableState(
                 names,
                 status,
                 membership,
-                stamp,
+                definition,
                 changed,
                 awaitsRestored && changed.hidesSameAs(choice),
                 doubt);
@@ -138,12 +141,12 @@ public record TableState(
 
     /** @param ids takes the place of {@link #oids} */
     public TableState boundTo(List<Long> ids, long place) {
-        return new TableState(events, ids, names, status, place, stamp, choice, awaitsRestored, doubt);
+        return new TableState(events, ids, names, status, place, definition, choice, awaitsRestored, doubt);
     }
 
     public TableState ended(Status end) {
         return new TableState(
-                events, oids, names, end, membership, stamp, choice, awaitsRestored && end != Status.REMOVED, null);
+                events, oids, names, end, membership, definition, choice, awaitsRestored && end != Status.REMOVED, null);
     }
 
     /**
@@ -160,7 +163,7 @@ public record TableState(
                 found == null ? names : first(found.name(), names),
                 status,
                 wasPublished() ? place : 0,
-                stamp,
+                definition,
                 choice,
                 awaitsRestored || (status == Status.FOLLOWED && !choice.isAll()),
                 doubt);
@@ -173,17 +176,17 @@ public record TableState(
         }
         ColumnChoice bound = unbound.choiceFor(found);
         // pg_upgrade can keep the slot. Its changes are only readable if the numbers of dropped columns stay ruled out.
-        if (doubt == null && found.stamp().numberedColumns().containsAll(stamp.numberedColumns())) {
-            bound = bound.settled(stamp.numberedColumns());
+        if (doubt == null && found.definition().numberedColumns().containsAll(definition.numberedColumns())) {
+            bound = bound.settled(definition.numberedColumns());
         }
-        // The stamp keeps its names and types, so that the next reading records what else has changed.
+        // The definition keeps its names and types, so that the next reading records what else has changed.
         return new TableState(
                 events,
                 List.of(found.oid()),
                 names,
                 status,
                 membership,
-                stamp.numberedAs(found.stamp()),
+                definition.numberedAs(found.definition()),
                 bound,
                 false,
                 doubt);
@@ -192,35 +195,35 @@ public record TableState(
     /** Its choice for the same table or a successor. What was left out stays out. */
     public ColumnChoice choiceFor(SourceTable table) {
         return table.oid() == oid()
-                ? choice.learn(table.stamp().numberedColumns())
+                ? choice.learn(table.definition().numberedColumns())
                 : binding(table).choice();
     }
 
     /** The columns of the same table or a successor that would be recorded, and whose names are new and suggest a secret. */
     public List<String> newSecretsIn(SourceTable table) {
         return table.suspiciousColumns(choiceFor(table)).stream()
-                .filter(name -> !stamp.hasColumn(name))
+                .filter(name -> !definition.hasColumn(name))
                 .toList();
     }
 
     /** As {@link #choiceFor}, but new secrets wait. A key that was only renamed does not, because the ledger has its values. */
     public ColumnChoice cautiousChoiceFor(SourceTable table) {
         List<String> secrets = new ArrayList<>(choice.takesNewColumns() ? newSecretsIn(table) : List.of());
-        if (table.oid() == oid() && table.stamp().hasKeyOf(stamp)) {
-            secrets.removeAll(table.stamp().key());
+        if (table.oid() == oid() && table.definition().hasKeyOf(definition)) {
+            secrets.removeAll(table.definition().key());
         }
-        return choiceFor(table).awaitingDecision(secrets, table.stamp().numberedColumns());
+        return choiceFor(table).awaitingDecision(secrets, table.definition().numberedColumns());
     }
 
     /** Names the columns that wait for an operator, and the options for both answers. Null if none waits. */
     public @Nullable String openDecision() {
         List<SourceColumn> waiting =
-                stamp.numberedColumns().stream().filter(choice::isUndecided).toList();
+                definition.numberedColumns().stream().filter(choice::isUndecided).toList();
         if (status != Status.FOLLOWED || waiting.isEmpty()) {
             return null;
         }
         Stream<SourceColumn> all =
-                stamp.numberedColumns().stream().filter(column -> !choice.hides(column) || waiting.contains(column));
+                definition.numberedColumns().stream().filter(column -> !choice.hides(column) || waiting.contains(column));
         return "the new columns " + waiting.stream().map(SourceColumn::name).toList() + " of " + sourceName()
                 + " may hold secrets, and are left out until you choose. Start the follower with --exclude "
                 + asOption(waiting.stream()) + " to keep them out, or with --columns " + asOption(all)
@@ -236,7 +239,7 @@ public record TableState(
     /** What a new database without the records keeps of it: the choice of columns, for the table that has its present name. */
     TableState onlyChoice() {
         return new TableState(
-                events, List.of(NO_OID), List.of(sourceName()), Status.REMOVED, 0, stamp, choice, false, null);
+                events, List.of(NO_OID), List.of(sourceName()), Status.REMOVED, 0, definition, choice, false, null);
     }
 
     /** Whether it comes from {@link #onlyChoice}, so that nobody has removed the table from this follower. */
@@ -251,11 +254,11 @@ public record TableState(
         } else if (table.oid() != oid()) {
             return binding(table).possiblyLostBy(next);
         }
-        List<Integer> recorded = stamp.numberedColumns().stream()
+        List<Integer> recorded = definition.numberedColumns().stream()
                 .filter(column -> !choice.hides(column))
                 .map(SourceColumn::number)
                 .toList();
-        return table.stamp().numberedColumns().stream()
+        return table.definition().numberedColumns().stream()
                 .filter(column -> next.hides(column) && recorded.contains(column.number()))
                 .map(SourceColumn::name)
                 .toList();
@@ -268,7 +271,7 @@ public record TableState(
         }
         ColumnBinding binding = binding(table);
         boolean listed = !choice.listed().names().isEmpty();
-        String problem = binding.doubtAboutNames(stamp.key(), table.stamp().key());
+        String problem = binding.doubtAboutNames(definition.key(), table.definition().key());
         if (problem != null) {
             return FollowException.refusal(
                     problem,
@@ -277,7 +280,7 @@ public record TableState(
                             : "Start the follower with --exclude for their new names. If they have none, start it with --columns");
         }
         // A rebuilt table may have any order. With the same shape, it may be a restored one with swapped names.
-        boolean sameShape = status == Status.DROPPED && stamp.hasShapeOf(table.stamp());
+        boolean sameShape = status == Status.DROPPED && definition.hasShapeOf(table.definition());
         problem = awaitsRestored || sameShape ? binding.doubtAboutOrder() : null;
         return problem == null
                 ? null
@@ -289,7 +292,7 @@ public record TableState(
     }
 
     private ColumnBinding binding(SourceTable table) {
-        return new ColumnBinding(choice, stamp.numberedColumns(), table.stamp().numberedColumns());
+        return new ColumnBinding(choice, definition.numberedColumns(), table.definition().numberedColumns());
     }
 
     public byte[] toJson() {
@@ -300,8 +303,8 @@ public record TableState(
             json.writeRawValue(oids.toString());
             JsonText.writeStrings(json, "names", names);
             json.writeNumberField("membership", membership);
-            json.writeFieldName("stamp");
-            json.writeRawValue(stamp.toJson());
+            json.writeFieldName(DEFINITION_FIELD);
+            json.writeRawValue(definition.toJson());
             if (!choice.isAll()) {
                 json.writeFieldName("choice");
                 json.writeRawValue(choice.toJson());
@@ -324,7 +327,7 @@ public record TableState(
                 json.items("names", String.class),
                 Status.valueOf(json.text("status").toUpperCase(Locale.ROOT)),
                 json.number("membership"),
-                Stamp.parse(json.object("stamp")),
+                SourceDefinition.parse(json.object(DEFINITION_FIELD)),
                 json.has("choice") ? ColumnChoice.parse(json.object("choice")) : ColumnChoice.ALL,
                 json.isTrue("awaits_restored"),
                 json.has("doubt") ? Doubt.parse(json.object("doubt")) : null);

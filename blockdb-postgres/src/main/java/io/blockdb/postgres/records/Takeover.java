@@ -7,7 +7,7 @@ import io.blockdb.postgres.source.Publication;
 import io.blockdb.postgres.source.Source;
 import io.blockdb.postgres.source.SourceCatalog;
 import io.blockdb.postgres.source.SourceTable;
-import io.blockdb.postgres.source.Stamp;
+import io.blockdb.postgres.source.SourceDefinition;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.util.List;
@@ -18,8 +18,8 @@ import java.util.stream.IntStream;
 /**
  * Continues a follower of release 0.3.0 with its slot, publication, epoch and position, even inside a transaction.
  *
- * <p>That release kept all tables in the record of the source, each with a fingerprint and no stamp. An unchanged fingerprint
- * proves that nothing has happened since its last comparison. Then the present stamp is as good as one from that time.
+ * <p>That release kept all tables in the record of the source, each with a fingerprint and no definition. An unchanged fingerprint
+ * proves that nothing has happened since its last comparison. Then the present definition is as good as one from that time.
  */
 public final class Takeover {
 
@@ -45,9 +45,9 @@ public final class Takeover {
 
     private Takeover() {}
 
-    /** Gives each table a stamp. The result is stored with one conditional write, or by a check not at all. */
+    /** Gives each table a definition. The result is stored with one conditional write, or by a check not at all. */
     public static FollowState convert(Source source, FollowState old) throws SQLException, IOException {
-        // Fingerprints and stamps come from one snapshot, so no migration fits between them.
+        // Fingerprints and definitions come from one snapshot, so no migration fits between them.
         source.sql().execute("BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY");
         SourceCatalog.Reading reading = new SourceCatalog(source).read(old.oids(old.followed()));
         Map<TableName, TableState> tables = new TreeMap<>();
@@ -55,10 +55,10 @@ public final class Takeover {
             TableState known = old.table(name);
             SourceTable found = reading.tables().get(known.oid());
             boolean same = found != null
-                    && found.stamp().hasKeyOf(known.stamp())
+                    && found.definition().hasKeyOf(known.definition())
                     && source.sql()
                             .value(FINGERPRINT, known.oid())
-                            .equals(known.stamp().files());
+                            .equals(known.definition().files());
             TableState judged = same ? known : known.doubted(Doubt.Cause.MIGRATION, 0);
             tables.put(name, found == null ? judged : judged.seenAs(found));
         }
@@ -70,16 +70,16 @@ public final class Takeover {
         return old.with(tables).with(unaltered ? now : old.publication()).takenOver();
     }
 
-    /** Each stamp has only the key's columns, and the fingerprint in the place of its files. It equals no real one. */
+    /** Each definition has only the key's columns, and the fingerprint in the place of its files. It equals no real one. */
     static Map<TableName, TableState> parseTables(ResponseFields state) throws IOException {
         Map<TableName, TableState> tables = new TreeMap<>();
         for (ResponseFields table : SourceCatalog.objects(state, "tables")) {
             List<String> key = table.items("key", String.class);
             String[] types = table.text("key_types").split(",", -1);
-            List<Stamp.Column> columns = IntStream.range(0, Math.min(key.size(), types.length))
-                    .mapToObj(i -> new Stamp.Column(0, key.get(i), Long.parseLong(types[i])))
+            List<SourceDefinition.Column> columns = IntStream.range(0, Math.min(key.size(), types.length))
+                    .mapToObj(i -> new SourceDefinition.Column(0, key.get(i), Long.parseLong(types[i])))
                     .toList();
-            Stamp stamp = new Stamp(columns, 0, key, table.text("fingerprint"), List.of(), "");
+            SourceDefinition definition = new SourceDefinition(columns, 0, key, table.text("fingerprint"), List.of(), "");
             String status = table.text("status");
             Doubt.Cause cause = switch (status) {
                 case "followed", "removed" -> null;
@@ -97,10 +97,10 @@ public final class Takeover {
                             List.of(table.text("name")),
                             status.equals("removed") ? TableState.Status.REMOVED : TableState.Status.FOLLOWED,
                             membership(table, 0),
-                            stamp,
+                            definition,
                             ColumnChoice.ALL,
                             false,
-                            cause == null ? null : new Doubt(cause, 0, stamp, "")));
+                            cause == null ? null : new Doubt(cause, 0, definition, "")));
         }
         return tables;
     }

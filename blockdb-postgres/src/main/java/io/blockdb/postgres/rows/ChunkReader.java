@@ -6,7 +6,7 @@ import io.blockdb.postgres.columns.HashSecret;
 import io.blockdb.postgres.source.Source;
 import io.blockdb.postgres.source.SourceCatalog;
 import io.blockdb.postgres.source.SourceTable;
-import io.blockdb.postgres.source.Stamp;
+import io.blockdb.postgres.source.SourceDefinition;
 import io.blockdb.postgres.sql.SqlSession;
 import java.io.IOException;
 import java.sql.Connection;
@@ -81,14 +81,14 @@ public final class ChunkReader {
 
     /**
      * Returns null if the table is locked, too slow, or no longer as described. The result counts only if a later reading finds
-     * the same stamp: a rewritten table looks empty to an older snapshot, and enum labels are printed after the lock has ended.
+     * the same definition: a rewritten table looks empty to an older snapshot, and enum labels are printed after the lock has ended.
      */
     public @Nullable Chunk read(SourceTable table, ColumnChoice choice) throws IOException, SQLException {
-        Stamp stamp = table.stamp();
+        SourceDefinition definition = table.definition();
         try {
             source.sql().execute(declaration(table));
-            ColumnFilter filter = choice.forRows(stamp.numberedColumns(), stamp.key(), secret);
-            return fetch(new RowFormat(RowFormat.columnsOf(stamp), stamp.key(), types, filter));
+            ColumnFilter filter = choice.forRows(definition.numberedColumns(), definition.key(), secret);
+            return fetch(new RowFormat(RowFormat.columnsOf(definition), definition.key(), types, filter));
         } catch (SQLException e) {
             String state = String.valueOf(e.getSQLState());
             boolean migrated = state.matches("42(P01|703)|3F000|22012") || hasChanged(table, e);
@@ -139,11 +139,11 @@ public final class ChunkReader {
         source.sql().execute("ROLLBACK");
         SourceTable now =
                 new SourceCatalog(source).read(List.of(table.oid())).tables().get(table.oid());
-        return now == null || !now.stamp().equals(table.stamp()) || now.problem() != null;
+        return now == null || !now.definition().equals(table.definition()) || now.problem() != null;
     }
 
     private String declaration(SourceTable table) throws SQLException {
-        Stamp stamp = table.stamp();
+        SourceDefinition definition = table.definition();
         // For each column: whether its values can be long, and for the key its base type and the schema of its
         // operators.
         Map<String, List<String>> facts = new HashMap<>();
@@ -158,8 +158,8 @@ public final class ChunkReader {
         StringJoiner columns = new StringJoiner(", ");
         StringJoiner aliases = new StringJoiner(", ");
         StringJoiner size =
-                new StringJoiner(" + ").add(CELL_BYTES * (stamp.columns().size() + 1) + "::int8");
-        for (Stamp.Column column : stamp.columns()) {
+                new StringJoiner(" + ").add(CELL_BYTES * (definition.columns().size() + 1) + "::int8");
+        for (SourceDefinition.Column column : definition.columns()) {
             String name = SqlSession.identifier(column.name());
             columns.add(name + " AS c" + column.number());
             aliases.add("c" + column.number());
@@ -174,8 +174,8 @@ public final class ChunkReader {
         StringJoiner order = new StringJoiner(", ");
         StringJoiner bound = new StringJoiner(", ");
         Set<String> path = new LinkedHashSet<>(List.of("pg_catalog"));
-        for (int i = 0; i < stamp.key().size(); i++) {
-            List<String> key = facts(facts, stamp.key().get(i));
+        for (int i = 0; i < definition.key().size(); i++) {
+            List<String> key = facts(facts, definition.key().get(i));
             order.add("t." + SqlSession.identifier(key.get(0)) + "::" + key.get(2));
             bound.add(after.isEmpty() ? "" : SqlSession.literal(after.get(i)) + "::" + key.get(2));
             // The > of an extension's type, such as citext, must be the one by which the index sorts.

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.postgres.columns.ColumnFilter;
 import io.blockdb.postgres.source.JsonText;
-import io.blockdb.postgres.source.Stamp;
+import io.blockdb.postgres.source.SourceDefinition;
 import io.blockdb.proof.Sha256;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -76,9 +76,9 @@ public final class RowFormat {
         }
     }
 
-    /** The columns of a stamp as the log describes them. */
-    public static List<Column> columnsOf(Stamp stamp) {
-        return stamp.columns().stream()
+    /** The columns of a definition as the log describes them. */
+    public static List<Column> columnsOf(SourceDefinition definition) {
+        return definition.columns().stream()
                 .map(column -> new Column(column.name(), column.type()))
                 .toList();
     }
@@ -114,7 +114,7 @@ public final class RowFormat {
     /** Whether a row has an enum label that its type no longer has. */
     public boolean hasUnknownLabel(List<Cell> row) {
         for (int i = 0; i < row.size(); i++) {
-            if (columns.get(i).type() >= Stamp.FIRST_USER_TYPE
+            if (columns.get(i).type() >= SourceDefinition.FIRST_USER_TYPE
                     && row.get(i).kind() == Cell.Kind.TEXT
                     && types.hasUnknownLabel(converters.get(i), row.get(i).text())) {
                 return true;

@@ -2,7 +2,7 @@ package io.blockdb.postgres.rows;
 
 import io.blockdb.postgres.source.JsonText;
 import io.blockdb.postgres.source.Source;
-import io.blockdb.postgres.source.Stamp;
+import io.blockdb.postgres.source.SourceDefinition;
 import java.math.BigDecimal;
 import java.sql.SQLException;
 import java.util.HashMap;
@@ -43,7 +43,7 @@ public final class TypeConverters {
      * @param asText whether composite values stay text, because they may have other attributes than their type has now
      */
     public void forgetUserTypes(boolean asText) {
-        known.keySet().removeIf(type -> type >= Stamp.FIRST_USER_TYPE);
+        known.keySet().removeIf(type -> type >= SourceDefinition.FIRST_USER_TYPE);
         compositesAsText = asText;
     }
 

@@ -1,7 +1,7 @@
 package io.blockdb.postgres.setup;
 
 import io.blockdb.base.TableName;
-import io.blockdb.postgres.changes.StampWatcher;
+import io.blockdb.postgres.changes.MigrationWatcher;
 import io.blockdb.postgres.columns.FollowOption;
 import io.blockdb.postgres.ledger.LedgerWriter;
 import io.blockdb.postgres.progress.FollowProgress;
@@ -76,7 +76,7 @@ public record FollowSetup(Source source, LedgerWriter writer, TableAdmission adm
         Set<String> gaps = new LinkedHashSet<>(lost == null ? List.of() : List.of(lost));
         if (restarting && position.lsn() != 0 && lost == null) {
             SourceCatalog.Reading reading = new SourceCatalog(source).read(state.oids(state.followed()));
-            gaps.addAll(StampWatcher.findGaps(state, state.followed(), reading).values());
+            gaps.addAll(MigrationWatcher.findGaps(state, state.followed(), reading).values());
         }
         if (restarting) {
             state = republish(state, gaps.isEmpty() ? Doubt.Cause.REPAIR : Doubt.Cause.GAP, position);
@@ -118,7 +118,7 @@ public record FollowSetup(Source source, LedgerWriter writer, TableAdmission adm
         }
         SourceCatalog.Reading reading = new SourceCatalog(source).read(state.oids(state.followed()));
         return state.publication().isContinuedBy(reading.publication())
-                && StampWatcher.findGaps(state.with(reading.publication()), state.followed(), reading)
+                && MigrationWatcher.findGaps(state.with(reading.publication()), state.followed(), reading)
                         .isEmpty();
     }
 
@@ -153,13 +153,13 @@ public record FollowSetup(Source source, LedgerWriter writer, TableAdmission adm
 
     /**
      * Release 0.4.0 could keep the numbers of columns across a restore. A table in doubt is left alone, because its choice may be
-     * newer than its stamp.
+     * newer than its definition.
      */
     private static FollowState withoutUnusedNumbers(FollowState state) {
         Map<TableName, TableState> corrected = new TreeMap<>();
         for (TableName name : state.select(table -> table.doubt() == null)) {
             TableState table = state.table(name);
-            corrected.put(name, table.with(table.choice().upTo(table.stamp().lastNumber())));
+            corrected.put(name, table.with(table.choice().upTo(table.definition().lastNumber())));
         }
         return state.with(corrected);
     }
@@ -188,7 +188,7 @@ public record FollowSetup(Source source, LedgerWriter writer, TableAdmission adm
             boolean renamed = found == null
                     && same != null
                     && (same.membership() != 0) == (table.status() == TableState.Status.FOLLOWED)
-                    && same.stamp().resembles(table.stamp());
+                    && same.definition().resembles(table.definition());
             rebound.put(name, restore(table, renamed ? same : found));
         }
         state.select(table -> table.status() == TableState.Status.DROPPED)
@@ -211,7 +211,7 @@ public record FollowSetup(Source source, LedgerWriter writer, TableAdmission adm
             TableState table = state.table(name);
             SourceTable found = tables.get(table.oid());
             if (found != null
-                    && (rewound || found.stamp().lastNumber() < table.stamp().lastNumber())) {
+                    && (rewound || found.definition().lastNumber() < table.definition().lastNumber())) {
                 rebound.put(name, restore(table, found));
             }
         }
@@ -247,7 +247,7 @@ public record FollowSetup(Source source, LedgerWriter writer, TableAdmission adm
         Map<Long, SourceTable> published = catalog.read(state.oids(followed)).tables();
         Map<TableName, TableState> doubted = new TreeMap<>();
         for (TableName name : followed) {
-            TableState table = state.table(name).doubted(cause, StampWatcher.since(position));
+            TableState table = state.table(name).doubted(cause, MigrationWatcher.since(position));
             SourceTable found = published.get(table.oid());
             doubted.put(name, found == null ? table : table.boundTo(table.oids(), found.membership()));
         }

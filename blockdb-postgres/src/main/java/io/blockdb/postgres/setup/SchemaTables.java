@@ -11,7 +11,7 @@ import io.blockdb.postgres.source.FollowException;
 import io.blockdb.postgres.source.Source;
 import io.blockdb.postgres.source.SourceCatalog;
 import io.blockdb.postgres.source.SourceTable;
-import io.blockdb.postgres.source.Stamp;
+import io.blockdb.postgres.source.SourceDefinition;
 import io.blockdb.text.TableNames;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
@@ -151,7 +151,7 @@ public record SchemaTables(Source source) {
             return FollowException.refusal(String.valueOf(invalid.getMessage()), "Rename it in PostgreSQL");
         }
         String name = table.name();
-        Stamp stamp = table.stamp();
+        SourceDefinition definition = table.definition();
         String cure = "Start the follower with --exclude, --columns or --hash-key for it"
                 + (state.has(FollowOption.NEW_SECRETS_WAIT)
                                 && !predecessors(state, name).isEmpty()
@@ -162,19 +162,19 @@ public record SchemaTables(Source source) {
         secrets.removeAll(choice.listed().names());
         for (TableName earlier :
                 state.select(former -> former.wasPublished() && former.names().contains(name))) {
-            secrets.removeAll(columnNames(state.table(earlier).stamp()));
+            secrets.removeAll(columnNames(state.table(earlier).definition()));
         }
         if (!secrets.isEmpty()) {
             return FollowException.refusal("the columns " + secrets + " of " + name + " may hold secrets", cure);
         }
-        List<TableName> originals = choice.isAll() ? state.select(other -> isCopyOf(other, stamp)) : List.of();
+        List<TableName> originals = choice.isAll() ? state.select(other -> isCopyOf(other, definition)) : List.of();
         return originals.isEmpty()
                 ? null
                 : FollowException.refusal(
                         name + " looks like a copy of " + originals.get(0) + ", whose columns "
                                 + hidden(
                                         state.table(originals.get(0)).choice(),
-                                        state.table(originals.get(0)).stamp()) + " are left out",
+                                        state.table(originals.get(0)).definition()) + " are left out",
                         cure);
     }
 
@@ -182,12 +182,12 @@ public record SchemaTables(Source source) {
     @Nullable
     FollowException objectionToNamed(FollowState state, SourceTable table, ColumnChoice choice) throws SQLException {
         for (TableName name :
-                state.select(other -> choice.isAll() && other.isOnlyChoice() && isCopyOf(other, table.stamp()))) {
+                state.select(other -> choice.isAll() && other.isOnlyChoice() && isCopyOf(other, table.definition()))) {
             TableState former = state.table(name);
             if (new SourceCatalog(source).resolve(former.names()).isEmpty()) {
                 return FollowException.refusal(
                         table.name() + " may be the former " + former.sourceName() + ", whose columns "
-                                + hidden(former.choice(), former.stamp()) + " were left out",
+                                + hidden(former.choice(), former.definition()) + " were left out",
                         "Start the follower with --exclude or --columns for it");
             }
         }
@@ -195,9 +195,9 @@ public record SchemaTables(Source source) {
     }
 
     /** The columns that a choice leaves out. Those of the key are not among them, because they are hashed under any name. */
-    private static List<String> hidden(ColumnChoice choice, Stamp stamp) {
-        return stamp.numberedColumns().stream()
-                .filter(column -> choice.hides(column) && !stamp.key().contains(column.name()))
+    private static List<String> hidden(ColumnChoice choice, SourceDefinition definition) {
+        return definition.numberedColumns().stream()
+                .filter(column -> choice.hides(column) && !definition.key().contains(column.name()))
                 .map(SourceColumn::name)
                 .toList();
     }
@@ -207,13 +207,13 @@ public record SchemaTables(Source source) {
      * is about to replace the other look like that. One shared name alone would hold up too many tables. The hidden column may
      * have been renamed in either table, so a former name counts too, and so does the same order of types.
      */
-    private static boolean isCopyOf(TableState other, Stamp stamp) {
+    private static boolean isCopyOf(TableState other, SourceDefinition definition) {
         ColumnChoice choice = other.choice();
         if (choice.isAll()) {
             return false;
         }
-        Set<String> names = columnNames(stamp);
-        List<SourceColumn> columns = other.stamp().numberedColumns();
+        Set<String> names = columnNames(definition);
+        List<SourceColumn> columns = other.definition().numberedColumns();
         long lacking = columns.stream()
                 .filter(column -> !names.contains(column.name()) && !choice.hides(column))
                 .count();
@@ -225,11 +225,11 @@ public record SchemaTables(Source source) {
         return (sharedHidden > 0 && 2 * (shown - lacking + sharedHidden) > columns.size())
                 || (lacking == 0
                         && shown < columns.size()
-                        && stamp.types().equals(other.stamp().types()));
+                        && definition.types().equals(other.definition().types()));
     }
 
-    private static Set<String> columnNames(Stamp stamp) {
-        return stamp.numberedColumns().stream().map(SourceColumn::name).collect(Collectors.toSet());
+    private static Set<String> columnNames(SourceDefinition definition) {
+        return definition.numberedColumns().stream().map(SourceColumn::name).collect(Collectors.toSet());
     }
 
     /** For a report. It changes nothing. */

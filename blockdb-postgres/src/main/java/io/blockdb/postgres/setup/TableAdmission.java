@@ -2,7 +2,7 @@ package io.blockdb.postgres.setup;
 
 import io.blockdb.base.TableName;
 import io.blockdb.postgres.LedgerServer;
-import io.blockdb.postgres.changes.StampWatcher;
+import io.blockdb.postgres.changes.MigrationWatcher;
 import io.blockdb.postgres.columns.ColumnChoice;
 import io.blockdb.postgres.columns.FollowOption;
 import io.blockdb.postgres.columns.Selection;
@@ -22,7 +22,7 @@ import io.blockdb.postgres.source.Publication;
 import io.blockdb.postgres.source.Source;
 import io.blockdb.postgres.source.SourceCatalog;
 import io.blockdb.postgres.source.SourceTable;
-import io.blockdb.postgres.source.Stamp;
+import io.blockdb.postgres.source.SourceDefinition;
 import io.blockdb.postgres.sql.SqlSession;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
@@ -121,8 +121,8 @@ public final class TableAdmission {
             if (known != null) {
                 TableState old = state.table(known);
                 events.put(known, named.getOrDefault(given, old.events()));
-                Stamp stamp = table != null && table.oid() == old.oid() ? table.stamp() : old.stamp();
-                ColumnChoice choice = choose(given, old.choice(), columnsWithSuccessor(stamp, table), stamp, true);
+                SourceDefinition definition = table != null && table.oid() == old.oid() ? table.definition() : old.definition();
+                ColumnChoice choice = choose(given, old.choice(), columnsWithSuccessor(definition, table), definition, true);
                 if (!choice.hidesSameAs(old.choice())) {
                     progress.note("the new choice of columns changes the current records of '" + known
                             + "'. Earlier values stay until you erase them");
@@ -130,7 +130,7 @@ public final class TableAdmission {
                         progress.warnOfLostColumns(
                                 old, table, old.with(choice).choiceFor(table), selection.excludedOf(table.name()));
                     }
-                    long since = StampWatcher.since(writer.position());
+                    long since = MigrationWatcher.since(writer.position());
                     boolean followed = old.status() == TableState.Status.FOLLOWED;
                     changed.put(known, (followed ? old.doubted(Doubt.Cause.COLUMNS, since) : old).with(choice));
                 } else if (!choice.undecided().equals(old.choice().undecided())) {
@@ -147,9 +147,9 @@ public final class TableAdmission {
                 TableName name = freeName(state.with(changed), given);
                 TableState former = state.tables().get(name);
                 boolean copied = former != null && former.wasPublished();
-                Stamp stamp = table.stamp();
+                SourceDefinition definition = table.definition();
                 ColumnChoice choice =
-                        choose(given, inheritedByName(state, table), stamp.numberedColumns(), stamp, copied);
+                        choose(given, inheritedByName(state, table), definition.numberedColumns(), definition, copied);
                 if (!named.containsKey(given)
                         && (wasRemoved(state, table.oid()) || state.hasUnbound(table.name()))
                         && newSchemas.isEmpty()
@@ -276,11 +276,11 @@ public final class TableAdmission {
     /**
      * The columns of a known table, and the further ones of the table that has taken its name and will inherit its choice.
      */
-    private static List<SourceColumn> columnsWithSuccessor(Stamp stamp, @Nullable SourceTable holder) {
-        List<SourceColumn> columns = new ArrayList<>(stamp.numberedColumns());
-        for (Stamp.Column column :
-                holder == null ? List.<Stamp.Column>of() : holder.stamp().columns()) {
-            if (stamp.columns().stream().noneMatch(own -> own.name().equals(column.name()))) {
+    private static List<SourceColumn> columnsWithSuccessor(SourceDefinition definition, @Nullable SourceTable holder) {
+        List<SourceColumn> columns = new ArrayList<>(definition.numberedColumns());
+        for (SourceDefinition.Column column :
+                holder == null ? List.<SourceDefinition.Column>of() : holder.definition().columns()) {
+            if (definition.columns().stream().noneMatch(own -> own.name().equals(column.name()))) {
                 columns.add(new SourceColumn(SourceColumn.NO_NUMBER, column.name()));
             }
         }
@@ -288,9 +288,9 @@ public final class TableAdmission {
     }
 
     private ColumnChoice choose(
-            TableName given, ColumnChoice stored, List<SourceColumn> columns, Stamp stamp, boolean copied) {
+            TableName given, ColumnChoice stored, List<SourceColumn> columns, SourceDefinition definition, boolean copied) {
         return selection.chosen().contains(given)
-                ? selection.choose(given, stored, columns, stamp.key(), copied)
+                ? selection.choose(given, stored, columns, definition.key(), copied)
                 : stored;
     }
 
@@ -333,9 +333,9 @@ public final class TableAdmission {
      * Admits each table that has taken over a name of a followed one, and each new table of the schemas. One that cannot be
      * followed yet stops nothing, and is tried again. Returns whether the state has changed.
      *
-     * @param watcher has just read all stamps, so the stored names are the present ones
+     * @param watcher has just read all definitions, so the stored names are the present ones
      */
-    public boolean admitNew(StampWatcher watcher) throws IOException, SQLException {
+    public boolean admitNew(MigrationWatcher watcher) throws IOException, SQLException {
         FollowState start = writer.state();
         Set<String> vacated = new TreeSet<>();
         start.select(table -> table.status() != TableState.Status.REMOVED)
@@ -482,14 +482,14 @@ public final class TableAdmission {
                 catalog.read(tables.stream().map(SourceTable::oid).toList()).tables();
         Map<TableName, TableState> admitted = new TreeMap<>();
         candidates.forEach((name, candidate) -> {
-            // The stamp stays the one for which the columns were chosen. The next reading finds any difference.
+            // The definition stays the one for which the columns were chosen. The next reading finds any difference.
             SourceTable table = candidate.table();
             // The log has no earlier rows of a table that is published only now.
             TableState first = TableState.admitted(
                     table,
                     candidate.events(),
                     table.membership() == 0
-                            ? candidate.choice().settled(table.stamp().numberedColumns())
+                            ? candidate.choice().settled(table.definition().numberedColumns())
                             : candidate.choice(),
                     state.tables().get(name),
                     candidate.cause());
@@ -530,12 +530,12 @@ public final class TableAdmission {
     }
 
     private void advise(SourceTable table, ColumnChoice choice) {
-        Stamp stamp = table.stamp();
+        SourceDefinition definition = table.definition();
         if (!table.omitted().isEmpty()) {
             progress.warn("the records of " + table.name() + " lack the generated columns " + table.omitted()
                     + ", which PostgreSQL's log leaves out");
         }
-        progress.note(table.name() + " has the key " + stamp.key()
+        progress.note(table.name() + " has the key " + definition.key()
                 + (choice.hashesKeys() ? ". The ledger gets only its hash" : ". Keys can never be erased"));
         List<String> secrets = table.suspiciousColumns(choice);
         if (!secrets.isEmpty()) {

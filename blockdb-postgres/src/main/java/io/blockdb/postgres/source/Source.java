@@ -20,7 +20,7 @@ public final class Source implements AutoCloseable {
     private static final int VERSION_MIN = 14;
 
     /**
-     * Values must have the same text on every connection, and no limit for applications may end a long copy. Chunks and stamps
+     * Values must have the same text on every connection, and no limit for applications may end a long copy. Chunks and definitions
      * must use their indexes, whatever the statistics say.
      */
     private static final String SETTINGS = """

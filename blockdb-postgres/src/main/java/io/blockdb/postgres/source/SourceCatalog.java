@@ -36,7 +36,7 @@ public record SourceCatalog(Source source) {
     public static final int GENERATED_COLUMNS_VERSION = 18;
 
     /**
-     * One statement, so that the stamps and the snapshot belong together. A row's xmin shows also a change that was undone.
+     * One statement, so that the definitions and the snapshot belong together. A row's xmin shows also a change that was undone.
      *
      * <p>It runs before most groups of changes, and must take time in proportion to the tables that it is asked for. Each
      * OFFSET 0 keeps a lookup in an index from becoming a join with a whole catalog. The subquery around the ids hides their
@@ -178,12 +178,12 @@ public record SourceCatalog(Source source) {
     private SourceTable parse(ResponseFields table, String user) throws IOException {
         List<ResponseFields> members = objects(table, "members");
         ResponseFields root = members.get(0);
-        List<Stamp.Column> columns = new ArrayList<>();
+        List<SourceDefinition.Column> columns = new ArrayList<>();
         List<String> omitted = new ArrayList<>();
         for (ResponseFields column : objects(table, "columns")) {
             String generated = column.text("generated");
             if (generated.isEmpty() || (generated.equals("s") && source.version() >= GENERATED_COLUMNS_VERSION)) {
-                columns.add(Stamp.parseColumn(column));
+                columns.add(SourceDefinition.parseColumn(column));
             } else {
                 omitted.add(column.text("name"));
             }
@@ -202,7 +202,7 @@ public record SourceCatalog(Source source) {
         List<String> key = root.items("key", String.class);
         ResponseFields types = table.object("types");
         List<String> attributes = types.items("attributes", String.class);
-        Stamp stamp = new Stamp(
+        SourceDefinition definition = new SourceDefinition(
                 columns,
                 (int) table.number("last_number"),
                 Collections.disjoint(key, omitted) ? key : List.of(),
@@ -221,7 +221,7 @@ public record SourceCatalog(Source source) {
                 root.isTrue("primary"),
                 table.number("membership", 0),
                 estimate,
-                stamp,
+                definition,
                 findProblem(table, members, omitted, user));
     }
 

@@ -30,7 +30,7 @@ public record SourceTable(
         boolean primaryKey,
         long membership,
         long estimate,
-        Stamp stamp,
+        SourceDefinition definition,
         @Nullable FollowException problem) {
 
     /** bigint, smallint and integer. */
@@ -38,8 +38,8 @@ public record SourceTable(
 
     /** The names of the columns that would be recorded although they suggest a secret. */
     public List<String> suspiciousColumns(ColumnChoice choice) {
-        boolean serial = stamp.columns().stream()
-                .allMatch(column -> !stamp.key().contains(column.name()) || INTEGER_TYPES.contains(column.type()));
-        return SecretNames.in(name, stamp.numberedColumns(), stamp.key(), serial, choice);
+        boolean serial = definition.columns().stream()
+                .allMatch(column -> !definition.key().contains(column.name()) || INTEGER_TYPES.contains(column.type()));
+        return SecretNames.in(name, definition.numberedColumns(), definition.key(), serial, choice);
     }
 }

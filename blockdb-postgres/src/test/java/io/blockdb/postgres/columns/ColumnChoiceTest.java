@@ -36,8 +36,8 @@ class ColumnChoiceTest {
     }
 
     /** The names that are shown, with - for a column that is left out and ? for an unknown one. */
-    private static String shown(ColumnChoice choice, List<SourceColumn> stamp, int last, String... names) {
-        ColumnFilter filter = choice.learn(stamp).forLog(stamp, last, List.of(names), KEY, HashSecret.NONE);
+    private static String shown(ColumnChoice choice, List<SourceColumn> definition, int last, String... names) {
+        ColumnFilter filter = choice.learn(definition).forLog(definition, last, List.of(names), KEY, HashSecret.NONE);
         return IntStream.range(0, names.length)
                 .mapToObj(i -> filter.omits(i) ? "-" : filter.obscures(i) ? "?" : names[i])
                 .collect(Collectors.joining(" "));
@@ -86,22 +86,22 @@ class ColumnChoiceTest {
                         backlog.add(columns(table));
                     }
                 }
-                List<SourceColumn> stamp = columns(table);
+                List<SourceColumn> definition = columns(table);
                 choice = ColumnChoice.parse(
-                        ResponseFields.parse(choice.learn(stamp).toJson().getBytes(UTF_8)));
+                        ResponseFields.parse(choice.learn(definition).toJson().getBytes(UTF_8)));
                 for (List<SourceColumn> row : backlog) {
-                    ColumnFilter filter = choice.forLog(stamp, last, names(row), KEY, HashSecret.NONE);
+                    ColumnFilter filter = choice.forLog(definition, last, names(row), KEY, HashSecret.NONE);
                     assertFalse(filter.exposesKey());
                     for (int i = 0; i < row.size(); i++) {
                         boolean secret = row.get(i).number() == 3;
                         assertTrue(!secret || filter.omits(i) || filter.obscures(i), backlog::toString);
                     }
                 }
-                choice = choice.settled(stamp);
+                choice = choice.settled(definition);
                 // Once settled, the log and a query must give the same record.
-                ColumnFilter log = choice.forLog(stamp, last, names(stamp), KEY, HashSecret.NONE);
-                ColumnFilter rows = choice.forRows(stamp, KEY, HashSecret.NONE);
-                for (int i = 0; i < stamp.size(); i++) {
+                ColumnFilter log = choice.forLog(definition, last, names(definition), KEY, HashSecret.NONE);
+                ColumnFilter rows = choice.forRows(definition, KEY, HashSecret.NONE);
+                for (int i = 0; i < definition.size(); i++) {
                     assertEquals(rows.omits(i), log.omits(i), backlog::toString);
                     assertFalse(log.obscures(i), backlog::toString);
                 }

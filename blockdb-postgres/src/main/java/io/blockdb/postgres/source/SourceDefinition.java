@@ -12,8 +12,9 @@ import java.util.Set;
 import java.util.function.Function;
 
 /**
- * All that PostgreSQL's catalog shows of the events that can change a table's rows without a message in the log. While two
- * stamps are equal, or the later one {@linkplain #isContinuedBy continues} the earlier, the log has every change between them.
+ * A table's definition in PostgreSQL's catalog. It shows every event that can change rows without a message in the log.
+ * While two definitions are equal, or the later one {@linkplain #isContinuedBy continues} the earlier, the log has every
+ * change between them.
  *
  * @param columns those that the log has, in order
  * @param lastNumber the highest number that any column has had. It shows a column that was added and dropped again
@@ -22,7 +23,7 @@ import java.util.function.Function;
  * @param labels the id and version of each label of its enum types
  * @param composites a digest of the attributes of its composite types; empty if it has none
  */
-public record Stamp(
+public record SourceDefinition(
         List<Column> columns, int lastNumber, List<String> key, String files, List<String> labels, String composites) {
 
     /** The ids from here on are those of users' types, which a restore changes. */
@@ -34,8 +35,8 @@ public record Stamp(
     /** @param type the id of its type */
     public record Column(int number, String name, long type) {}
 
-    /** Whether only new enum labels and new columns full of nulls lie between this stamp and a later one. */
-    public boolean isContinuedBy(Stamp later) {
+    /** Whether only new enum labels and new columns full of nulls lie between this definition and a later one. */
+    public boolean isContinuedBy(SourceDefinition later) {
         int added = later.columns.size() - columns.size();
         return added >= 0
                 && later.lastNumber - lastNumber == added
@@ -57,15 +58,15 @@ public record Stamp(
     }
 
     /** Gives each column the number that its name has in another table. */
-    public Stamp numberedAs(Stamp other) {
+    public SourceDefinition numberedAs(SourceDefinition other) {
         List<Column> renumbered = columns.stream()
                 .map(column -> new Column(other.numberOf(column.name()), column.name(), column.type()))
                 .toList();
-        return new Stamp(renumbered, other.lastNumber, key, files, labels, composites);
+        return new SourceDefinition(renumbered, other.lastNumber, key, files, labels, composites);
     }
 
     /** Whether it has more than half of the column names of another table. */
-    public boolean resembles(Stamp other) {
+    public boolean resembles(SourceDefinition other) {
         long shared = other.columns.stream()
                 .filter(column -> numberOf(column.name()) != SourceColumn.NO_NUMBER)
                 .count();
@@ -73,7 +74,7 @@ public record Stamp(
     }
 
     /** Whether both have the same types in the same order, and the same names in any order. */
-    public boolean hasShapeOf(Stamp other) {
+    public boolean hasShapeOf(SourceDefinition other) {
         return types().equals(other.types())
                 && other.columns.stream().allMatch(column -> numberOf(column.name()) != SourceColumn.NO_NUMBER);
     }
@@ -101,9 +102,9 @@ public record Stamp(
     }
 
     /** Whether both keys have the same columns, by name or by number, and print their values alike. */
-    public boolean hasKeyOf(Stamp other) {
+    public boolean hasKeyOf(SourceDefinition other) {
         return (key.equals(other.key) || ofKey(Column::number).equals(other.ofKey(Column::number)))
-                && ofKey(Stamp::printedAs).equals(other.ofKey(Stamp::printedAs));
+                && ofKey(SourceDefinition::printedAs).equals(other.ofKey(SourceDefinition::printedAs));
     }
 
     private <T> List<T> ofKey(Function<Column, T> property) {
@@ -134,12 +135,12 @@ public record Stamp(
         return new String(text, UTF_8);
     }
 
-    public static Stamp parse(ResponseFields json) throws IOException {
+    public static SourceDefinition parse(ResponseFields json) throws IOException {
         List<Column> columns = new ArrayList<>();
         for (ResponseFields column : SourceCatalog.objects(json, "columns")) {
             columns.add(parseColumn(column));
         }
-        return new Stamp(
+        return new SourceDefinition(
                 columns,
                 (int) json.number("last_number"),
                 json.items("key", String.class),

@@ -34,15 +34,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Notices migrations before their effects are written. It reads the stamps, stores what has changed, and starts doubts.
+ * Notices migrations before their effects are written. It reads the definitions, stores what has changed, and starts doubts.
  *
- * <p>The rule: a change is applied only after a reading of its table's stamp that sees its transaction. That reading also
+ * <p>The rule: a change is applied only after a reading of its table's definition that sees its transaction. That reading also
  * sees each migration before the change. The log alone is not enough, because it can deliver a commit that queries do not
  * see yet. A reading may also see later migrations, which only makes the doubt begin early.
  *
  * <p>Threading: one thread at a time.
  */
-public final class StampWatcher {
+public final class MigrationWatcher {
 
     private static final String NEW_OWNER =
             "the follower's publication has a new owner, and may have left changes out before";
@@ -60,7 +60,7 @@ public final class StampWatcher {
     private record Seen(@Nullable SourceTable table, SourceCatalog.Snapshot snapshot) {}
 
     /** @param strict whether a gap is thrown. Otherwise it starts a doubt, and stays in {@link #gaps} and unrecorded */
-    public StampWatcher(Source source, RowStore store, FollowProgress progress, boolean strict) {
+    public MigrationWatcher(Source source, RowStore store, FollowProgress progress, boolean strict) {
         this.source = source;
         this.store = store;
         this.progress = progress;
@@ -90,7 +90,7 @@ public final class StampWatcher {
         return List.copyOf(gaps);
     }
 
-    /** Reads all stamps. It also takes up the tables that were admitted since the last time. */
+    /** Reads all definitions. It also takes up the tables that were admitted since the last time. */
     public void readAll() throws IOException, SQLException {
         FollowState state = store.state();
         List<TableName> followed = state.followed();
@@ -110,7 +110,7 @@ public final class StampWatcher {
     /** Migrations can cause this, and so could a restore under release 0.4.0. The state does not tell which it was. */
     private void warnOfOutdatedList(TableName name) {
         TableState table = store.state().table(name);
-        String difference = table.choice().differenceFromList(table.stamp().numberedColumns());
+        String difference = table.choice().differenceFromList(table.definition().numberedColumns());
         if (difference != null) {
             progress.warnOnce(
                     "for " + table.sourceName() + ", " + difference
@@ -119,7 +119,7 @@ public final class StampWatcher {
     }
 
     /**
-     * Returns when the table's stamp is from after a transaction.
+     * Returns when the table's definition is from after a transaction.
      *
      * @param upcoming other tables that will soon need a reading, and can share this one
      */
@@ -211,11 +211,11 @@ public final class StampWatcher {
             return;
         }
         boolean renamed = !found.name().equals(known.sourceName());
-        if (!renamed && found.stamp().equals(known.stamp())) {
+        if (!renamed && found.definition().equals(known.definition())) {
             return;
         }
         Map<String, String> details = new HashMap<>(
-                Map.of("before", known.stamp().toJson(), "after", found.stamp().toJson()));
+                Map.of("before", known.definition().toJson(), "after", found.definition().toJson()));
         if (renamed) {
             details.put("renamed_to", JsonText.quote(found.name()));
             progress.note(
@@ -226,7 +226,7 @@ public final class StampWatcher {
                 : known.choiceFor(found);
         warnOfNewSecrets(known.with(choice), found);
         progress.warnOfLostColumns(known, found, known.choiceFor(found), Set.of());
-        if (known.stamp().isContinuedBy(found.stamp())) {
+        if (known.definition().isContinuedBy(found.definition())) {
             record(name, known.seenAs(found).with(choice), details);
         } else {
             doubts.put(name, new Freshness(doubts.get(name)));
@@ -252,7 +252,7 @@ public final class StampWatcher {
         Doubt doubt = known.doubt();
         List<String> secrets = columns.stream()
                 .filter(column -> !key.contains(column))
-                .filter(column -> !known.stamp().hasColumn(column) && SecretNames.suggestsSecret(column))
+                .filter(column -> !known.definition().hasColumn(column) && SecretNames.suggestsSecret(column))
                 .filter(column -> doubt == null || !doubt.before().hasColumn(column))
                 .filter(column -> !known.choice().excluded().names().contains(column))
                 .toList();
@@ -273,15 +273,15 @@ public final class StampWatcher {
     private void leaveOutRenamedSecrets(TableName name, List<String> logged, List<SourceColumn> beforeDoubt)
             throws IOException {
         TableState known = store.state().table(name);
-        List<SourceColumn> present = known.stamp().numberedColumns();
+        List<SourceColumn> present = known.definition().numberedColumns();
         List<String> renamed =
                 known
                         .choice()
-                        .possiblyRenamedFromUndecided(present, known.stamp().lastNumber(), logged)
+                        .possiblyRenamedFromUndecided(present, known.definition().lastNumber(), logged)
                         .stream()
                         .filter(column -> !(beforeDoubt.contains(column) && logged.contains(column.name())))
                         .map(SourceColumn::name)
-                        .filter(column -> !known.stamp().key().contains(column))
+                        .filter(column -> !known.definition().key().contains(column))
                         .toList();
         if (!renamed.isEmpty()) {
             TableState waiting = known.with(known.choice().awaitingDecision(renamed, present));
@@ -299,7 +299,7 @@ public final class StampWatcher {
         }
     }
 
-    /** Starts or restarts a doubt for a cause that no stamp shows. It is durable when this returns. */
+    /** Starts or restarts a doubt for a cause that no definition shows. It is durable when this returns. */
     void doubt(TableName name, Doubt.Cause cause) throws IOException {
         doubts.put(name, new Freshness(doubts.get(name)));
         TableState known = store.state().table(name);
@@ -326,13 +326,13 @@ public final class StampWatcher {
                 : Map.of("cause", cause, "since", JsonText.quote(TimeText.of(doubt.since())));
     }
 
-    /** The last time at which the table had its stored stamp, as far as that is known. */
+    /** The last time at which the table had its stored definition, as far as that is known. */
     private long since(TableName name) {
         Seen last = seen.get(name);
         return last == null ? since(store.position()) : last.snapshot().micros();
     }
 
-    /** A follower that has stopped at a position had read all stamps shortly before. */
+    /** A follower that has stopped at a position had read all definitions shortly before. */
     public static long since(Position position) {
         return Position.checkedBefore(position.latest());
     }

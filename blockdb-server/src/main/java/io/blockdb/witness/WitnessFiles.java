@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.Hash;
+import io.blockdb.io.AtomicFileWriter;
 import io.blockdb.io.Environment;
 import io.blockdb.io.FileSystem;
 import io.blockdb.io.ReadableFile;
-import io.blockdb.io.WritableFile;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.MerkleTree;
 import io.blockdb.proof.NoteSigner;
@@ -134,16 +134,7 @@ final class WitnessFiles implements Closeable {
             content.writeBytes(bytes);
         }
         content.writeBytes(MerkleTree.leafHash(content.toByteArray()).toBytes());
-        Path temporary = directory.resolve(TEMPORARY);
-        if (fileSystem.exists(temporary)) {
-            fileSystem.delete(temporary);
-        }
-        try (WritableFile file = fileSystem.createPrivate(temporary)) {
-            file.write(0, content.toByteArray(), 0, content.size());
-            file.sync();
-        }
-        fileSystem.rename(temporary, directory.resolve(STATE));
-        fileSystem.syncDirectory(directory);
+        AtomicFileWriter.writePrivate(fileSystem, directory, STATE, TEMPORARY, content.toByteArray());
     }
 
     @Override

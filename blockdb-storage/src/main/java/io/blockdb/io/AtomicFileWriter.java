@@ -31,16 +31,37 @@ public final class AtomicFileWriter {
             boolean keepTime)
             throws IOException {
         Path temporary = directory.resolve(temporaryName);
-        if (fileSystem.exists(temporary)) {
-            fileSystem.delete(temporary);
-        }
-        try (WritableFile file = fileSystem.create(temporary)) {
-            file.write(0, bytes, 0, length);
-            file.sync();
-        }
+        deleteIfExists(fileSystem, temporary);
+        writeAndClose(fileSystem.create(temporary), bytes, length);
         if (keepTime) {
             fileSystem.copyModifiedTime(directory.resolve(name), temporary);
         }
+        install(fileSystem, temporary, directory, name);
+    }
+
+    /** As {@link #write(FileSystem, Path, String, String, byte[], int)}. Only the owner can ever read the new file. */
+    public static void writePrivate(
+            FileSystem fileSystem, Path directory, String name, String temporaryName, byte[] bytes) throws IOException {
+        Path temporary = directory.resolve(temporaryName);
+        deleteIfExists(fileSystem, temporary);
+        writeAndClose(fileSystem.createPrivate(temporary), bytes, bytes.length);
+        install(fileSystem, temporary, directory, name);
+    }
+
+    private static void deleteIfExists(FileSystem fileSystem, Path file) throws IOException {
+        if (fileSystem.exists(file)) {
+            fileSystem.delete(file);
+        }
+    }
+
+    private static void writeAndClose(WritableFile file, byte[] bytes, int length) throws IOException {
+        try (file) {
+            file.write(0, bytes, 0, length);
+            file.sync();
+        }
+    }
+
+    private static void install(FileSystem fileSystem, Path temporary, Path directory, String name) throws IOException {
         fileSystem.rename(temporary, directory.resolve(name));
         fileSystem.syncDirectory(directory);
     }

@@ -10,9 +10,9 @@ import io.blockdb.base.CorruptionException;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.base.UnsupportedFormatException;
+import io.blockdb.io.AtomicFileWriter;
 import io.blockdb.io.FileSystem;
 import io.blockdb.io.ReadableFile;
-import io.blockdb.io.WritableFile;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.MalformedException;
 import java.io.ByteArrayOutputStream;
@@ -151,16 +151,7 @@ public final class BackupFormat {
     }
 
     private static void replace(FileSystem fileSystem, Path directory, String name, byte[] bytes) throws IOException {
-        Path temporary = directory.resolve(TEMPORARY_NAME);
-        if (fileSystem.exists(temporary)) {
-            fileSystem.delete(temporary);
-        }
-        try (WritableFile file = fileSystem.create(temporary)) {
-            file.write(0, bytes, 0, bytes.length);
-            file.sync();
-        }
-        fileSystem.rename(temporary, directory.resolve(name));
-        fileSystem.syncDirectory(directory);
+        AtomicFileWriter.write(fileSystem, directory, name, TEMPORARY_NAME, bytes, bytes.length);
     }
 
     private static byte[] encode(Encoder json) throws IOException {

@@ -1,6 +1,7 @@
 package io.blockdb.db.format;
 
 import io.blockdb.base.CorruptionException;
+import io.blockdb.io.AtomicFileWriter;
 import io.blockdb.io.FileSystem;
 import io.blockdb.io.ReadableFile;
 import java.io.IOException;
@@ -75,8 +76,8 @@ public final class CheckedLines {
 
     /** Replaces a file atomically and durably. */
     public static void write(FileSystem fileSystem, Path root, String name, String text) throws IOException {
-        new FileCopies(fileSystem).write(text.getBytes(StandardCharsets.UTF_8), root.resolve(name));
-        fileSystem.syncDirectory(root);
+        byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
+        AtomicFileWriter.write(fileSystem, root, name, name + ".tmp", bytes, bytes.length);
     }
 
     private static String checked(String text) {

@@ -4,10 +4,10 @@ import io.blockdb.db.CannotSignException;
 import io.blockdb.db.Options;
 import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.format.KeyFileText;
+import io.blockdb.io.AtomicFileWriter;
 import io.blockdb.io.Environment;
 import io.blockdb.io.FileSystem;
 import io.blockdb.io.ReadableFile;
-import io.blockdb.io.WritableFile;
 import io.blockdb.proof.KeyHolder;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.Origin;
@@ -349,16 +349,7 @@ public final class KeyFiles {
      */
     public void write(String keyId, SigningKey key) throws IOException {
         byte[] pem = key.toPem().getBytes(StandardCharsets.US_ASCII);
-        Path temporary = directory.resolve(keyId + ENDING + TEMPORARY);
-        if (fileSystem.exists(temporary)) {
-            fileSystem.delete(temporary);
-        }
-        try (WritableFile file = fileSystem.createPrivate(temporary)) {
-            file.write(0, pem, 0, pem.length);
-            file.sync();
-        }
-        fileSystem.rename(temporary, path(keyId));
-        fileSystem.syncDirectory(directory);
+        AtomicFileWriter.writePrivate(fileSystem, directory, keyId + ENDING, keyId + ENDING + TEMPORARY, pem);
     }
 
     /**

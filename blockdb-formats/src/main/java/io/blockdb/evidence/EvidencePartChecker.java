@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.blockdb.base.Hash;
 import io.blockdb.base.TableName;
 import io.blockdb.db.RecordChange;
+import io.blockdb.db.format.SystemTables;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.CheckpointVerifier;
 import io.blockdb.proof.ConsistencyProof;
@@ -260,7 +261,7 @@ final class EvidencePartChecker {
         }
         ProvedEntry entry = ReceiptVerifier.verifyUnder(receipt, head);
         require(
-                entry.table().equals(EvidenceWriter.ERASURES)
+                entry.table().equals(SystemTables.ERASURES)
                         && Arrays.equals(entry.key(), EvidenceWriter.erasureKey(erased.sequence()))
                         && (entry.value() != null || (beginning.version() > 1 && !entry.deletion()))
                         && erased.value() == null

@@ -13,6 +13,7 @@ import io.blockdb.db.LedgerKey;
 import io.blockdb.db.ProvedTables;
 import io.blockdb.db.ReadOnlyException;
 import io.blockdb.db.Snapshot;
+import io.blockdb.db.format.SystemTables;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.EntryLeaf;
 import io.blockdb.proof.GrowthProof;
@@ -58,7 +59,6 @@ public final class EvidenceWriter {
     /** Version 2 adds erasures without their reasons. Older checkers refuse it, so a part has it only if it must. */
     private static final int VERSION_WITHOUT_REASONS = 2;
 
-    static final TableName ERASURES = TableName.of("_erasures");
 
     /** No line of a revision is shorter. */
     static final int REVISION_BYTES_MIN = 600;
@@ -122,7 +122,7 @@ public final class EvidenceWriter {
         List<Long> sequences = sequences(state);
         boolean hidesReasons = false;
         for (long sequence : rights.audits() ? List.<Long>of() : sequences) {
-            hidesReasons |= state.newestSequence(ERASURES, erasureKey(sequence)) >= 0;
+            hidesReasons |= state.newestSequence(SystemTables.ERASURES, erasureKey(sequence)) >= 0;
         }
         beginning(hidesReasons ? VERSION_WITHOUT_REASONS : 1, head, page, made, this::writeSelection);
         revisions(sequences, head);
@@ -299,7 +299,7 @@ public final class EvidenceWriter {
         byte[] value = receipt.value();
         byte[] salt = receipt.salt();
         String text = value == null || value.length > TEXT_BYTES_MAX ? null : textOf(value);
-        long erasedBy = whole.value() == null ? state.newestSequence(ERASURES, erasureKey(receipt.sequence())) : -1;
+        long erasedBy = whole.value() == null ? state.newestSequence(SystemTables.ERASURES, erasureKey(receipt.sequence())) : -1;
         Receipt erasure = erasedBy < 0 ? null : db.receipt(erasedBy, head);
         authors.add(authorOf(receipt));
         if (erasure != null) {

@@ -1,7 +1,7 @@
 package io.blockdb.db;
 
 import io.blockdb.base.TableName;
-import java.util.List;
+import io.blockdb.db.format.SystemTables;
 
 /**
  * What must be true for a batch to be written. Conditions are checked where the batch is decided, so nothing comes
@@ -15,8 +15,7 @@ public sealed interface Condition {
     /** Whether this is a condition of {@link Principals#basis}. A few of them do not count against a batch's limits. */
     default boolean isOnRights() {
         return this instanceof Unchanged
-                && table().isSystem()
-                && List.of("_principals", "_credentials").contains(table().toString());
+                && (table().equals(SystemTables.PRINCIPALS) || table().equals(SystemTables.CREDENTIALS));
     }
 
     /** A condition about one key. */

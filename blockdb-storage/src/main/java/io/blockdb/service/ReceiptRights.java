@@ -3,6 +3,7 @@ package io.blockdb.service;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.base.TableName;
+import io.blockdb.db.format.SystemTables;
 import io.blockdb.proof.JsonReader;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.ShardLayout;
@@ -24,10 +25,10 @@ public record ReceiptRights(String author, boolean audits, boolean readsAll, Lis
     public static final ReceiptRights ALL = new ReceiptRights("", true, true, List.of());
 
     /** The table of erasures, whose values have their reasons. */
-    public static final TableName ERASURES = TableName.of("_erasures");
+    public static final TableName ERASURES = SystemTables.ERASURES;
 
     /** These have the name of a table as their key. */
-    private static final List<TableName> ABOUT_TABLES = List.of(TableName.of("_tables"), TableName.of("_state"));
+    private static final List<TableName> ABOUT_TABLES = List.of(SystemTables.TABLES, SystemTables.STATE);
 
     /**
      * Whether the caller may get the receipt of an entry. A reader of a table also gets those of the system entries that

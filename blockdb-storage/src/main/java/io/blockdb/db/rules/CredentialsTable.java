@@ -148,7 +148,7 @@ public final class CredentialsTable extends SystemTable {
 
     /** Has no cause, because the message of the cause might contain a part of a secret. */
     private static CorruptionException malformed() {
-        return new CorruptionException("_credentials", 0, 0, "an entry does not parse");
+        return new CorruptionException(SystemTables.CREDENTIALS.toString(), 0, 0, "an entry does not parse");
     }
 
     // ---- Deciding

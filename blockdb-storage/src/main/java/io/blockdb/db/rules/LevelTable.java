@@ -59,7 +59,7 @@ public final class LevelTable extends SystemTable {
         try {
             return Integer.parseInt(String.valueOf(SystemTables.parse(value).get("level")));
         } catch (NumberFormatException e) {
-            throw new CorruptionException("_format", 0, 0, "the entry states no level", e);
+            throw new CorruptionException(SystemTables.FORMAT.toString(), 0, 0, "the entry states no level", e);
         }
     }
 

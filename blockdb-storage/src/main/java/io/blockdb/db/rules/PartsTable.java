@@ -81,7 +81,7 @@ final class PartsTable extends SystemTable {
     }
 
     private static ByteReader reader(byte[] value) {
-        return new ByteReader("_parts", 0, value, 0, value.length);
+        return new ByteReader(SystemTables.PARTS.toString(), 0, value, 0, value.length);
     }
 
     @Override

@@ -43,7 +43,7 @@ public final class RulesTable extends SystemTable {
     public static String condition(byte @Nullable [] value) throws CorruptionException {
         String condition = value == null ? "" : SystemTables.parse(value).get("require");
         if (condition == null) {
-            throw new CorruptionException("_rules", 0, 0, "a rule lacks the field 'require'");
+            throw new CorruptionException(SystemTables.RULES.toString(), 0, 0, "a rule lacks the field 'require'");
         }
         return condition;
     }
@@ -52,7 +52,7 @@ public final class RulesTable extends SystemTable {
     public static boolean allowsImplicit(byte @Nullable [] value) throws CorruptionException {
         String allowed = value == null ? "true" : SystemTables.parse(value).get("allowed");
         if (!"true".equals(allowed) && !"false".equals(allowed)) {
-            throw new CorruptionException("_rules", 0, 0, "_implicit: expected true or false, found " + allowed);
+            throw new CorruptionException(SystemTables.RULES.toString(), 0, 0, "_implicit: expected true or false, found " + allowed);
         }
         return "true".equals(allowed);
     }

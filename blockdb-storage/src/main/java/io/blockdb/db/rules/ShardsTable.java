@@ -35,7 +35,7 @@ public final class ShardsTable extends SystemTable {
         try {
             return ShardLayout.parse(value);
         } catch (MalformedException e) {
-            throw new CorruptionException("_shards", 0, 0, String.valueOf(e.getMessage()), e);
+            throw new CorruptionException(SystemTables.SHARDS.toString(), 0, 0, String.valueOf(e.getMessage()), e);
         }
     }
 

@@ -23,7 +23,7 @@ public final class TotalsTable extends SystemTable {
         try {
             return Totals.parse(value);
         } catch (MalformedException e) {
-            throw new CorruptionException("_totals", 0, 0, String.valueOf(e.getMessage()), e);
+            throw new CorruptionException(SystemTables.TOTALS.toString(), 0, 0, String.valueOf(e.getMessage()), e);
         }
     }
 
@@ -32,7 +32,7 @@ public final class TotalsTable extends SystemTable {
         try {
             return TableName.of(Totals.tableIn(key));
         } catch (IllegalArgumentException e) {
-            throw new CorruptionException("_totals", 0, 0, "a key has no table's name: " + e.getMessage(), e);
+            throw new CorruptionException(SystemTables.TOTALS.toString(), 0, 0, "a key has no table's name: " + e.getMessage(), e);
         }
     }
 
@@ -64,7 +64,7 @@ public final class TotalsTable extends SystemTable {
     @Override
     Finding decide(SystemOperation question) throws IOException {
         Operation.AddTotals add = (Operation.AddTotals) question.operation();
-        question.requireLevel(LEVEL, "_totals");
+        question.requireLevel(LEVEL, SystemTables.TOTALS.toString());
         // A shard knows nothing of a table that was not created, and has entries only in other shards.
         if (add.table().isSystem()) {
             throw question.refuse(Reason.NO_SUCH_TABLE, "table '" + add.table() + "' is BlockDB's own");

@@ -158,7 +158,7 @@ final class LedgerKeys {
         LedgerKey known = keys.get(entry.keyId());
         if (!key.keyId().equals(entry.keyId()) || retires != (known != null)) {
             throw new CorruptionException(
-                    "_keys", 0, 0, "entry " + entry.sequence() + " does not belong to key " + entry.keyId());
+                    SystemTables.KEYS.toString(), 0, 0, "entry " + entry.sequence() + " does not belong to key " + entry.keyId());
         }
         keys.put(
                 entry.keyId(),
@@ -215,7 +215,7 @@ final class LedgerKeys {
      */
     Origin origin() throws CorruptionException {
         if (keys.isEmpty()) {
-            throw new CorruptionException("_keys", 0, 0, "the ledger has no signing key");
+            throw new CorruptionException(SystemTables.KEYS.toString(), 0, 0, "the ledger has no signing key");
         }
         return keys.get(0).key().origin();
     }

@@ -10,6 +10,7 @@ import io.blockdb.db.KeyRange;
 import io.blockdb.db.RefusedException;
 import io.blockdb.postgres.LedgerServer;
 import io.blockdb.postgres.authors.TransactionAuthor;
+import io.blockdb.postgres.ledger.BatchQueue.Batch;
 import io.blockdb.postgres.progress.FollowProgress;
 import io.blockdb.postgres.records.FollowState;
 import io.blockdb.postgres.records.Notes;
@@ -29,7 +30,6 @@ import io.blockdb.service.Moment;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -43,9 +43,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Packs parts into batches, and writes each exactly once. A batch depends on the position before it, and on each record
+ * Writes parts in batches, and each exactly once. A batch depends on the position before it, and on each record
  * that it replaces. So neither a repeated request nor a second follower can write twice, and no erasure is overlooked.
- * Batches that wait go in one request, as a chain, and share their syncs.
+ * Batches that wait in the {@link BatchQueue} go in one request, as a chain, and share their syncs.
  *
  * <p>A request never spans two seconds of the source's time. So for each second, some block of the ledger has exactly the
  * transactions up to it.
@@ -57,9 +57,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LedgerWriter implements RowStore {
 
-    private static final int CHAIN_MAX = 256;
     private static final int CACHE_WEIGHT_MAX = 8 << 20;
-    private static final int QUEUE_WEIGHT_MAX = Part.WEIGHT_MAX / 4;
     private static final int ATTEMPTS = 5;
 
     /** How much of the tables' states one batch takes. */
@@ -78,11 +76,9 @@ public final class LedgerWriter implements RowStore {
     /** The records that changes were judged by, as they will be once the queue is written. */
     private final Map<RowKey, Recent> recent = new HashMap<>();
 
-    private final List<Batch> queue = new ArrayList<>();
-    private final Set<RowKey> queuedKeys = new HashSet<>();
+    private final BatchQueue queue;
     private long cacheWeight;
     private long recentWeight;
-    private long queueWeight;
     private long sequence;
     private boolean assumesNewEventKeys;
 
@@ -91,34 +87,8 @@ public final class LedgerWriter implements RowStore {
 
     private @Nullable Position position;
 
-    /** How many batches the next request has. Other writers end a chain early, and its rest was then sent in vain. */
-    private int chainLength = 2;
-
     /** @param own whether this writer has given it its value */
     private record Recent(StoredRow stored, boolean own) {}
-
-    /** Parts that have one author, and no key twice. */
-    private static final class Batch {
-        final List<Part> parts = new ArrayList<>();
-        final Set<RowKey> keys = new HashSet<>();
-        int weight;
-
-        Part last() {
-            return parts.get(parts.size() - 1);
-        }
-
-        long second() {
-            return last().position().second();
-        }
-
-        boolean takes(Part part, int more) {
-            return parts.get(0).author().equals(part.author())
-                    && second() == part.position().second()
-                    && keys.size() + parts.size() + part.rows().size() <= Part.ROWS_MAX
-                    && weight + more <= Part.WEIGHT_MAX
-                    && part.rows().stream().noneMatch(row -> keys.contains(row.key()));
-        }
-    }
 
     /** The ledger is not as this writer knows it. A new writer can go on from there. */
     public static final class OvertakenException extends IOException {
@@ -140,6 +110,7 @@ public final class LedgerWriter implements RowStore {
         positionKey = new RowKey(name.position(), Position.KEY);
         Moment moment = LedgerTables.fixedMoment(server);
         sharded = moment.cut().hasShards();
+        queue = new BatchQueue(sharded);
         sequence = StoredRow.read(moment, positionKey).sequence();
         position = Position.read(moment, name.position());
         own = new OwnRecords(name, moment);
@@ -173,7 +144,7 @@ public final class LedgerWriter implements RowStore {
         assert part.position().state().equals(state());
         predict(part);
         enqueue(part);
-        if (queueWeight > QUEUE_WEIGHT_MAX) {
+        if (queue.isFull()) {
             flush();
         }
     }
@@ -183,7 +154,7 @@ public final class LedgerWriter implements RowStore {
         Map<RowKey, Recent> after = new HashMap<>();
         for (RowWrite row : part.rows()) {
             if (assumesNewEventKeys && row.mode() == RowWrite.Mode.EVENT && !recent.containsKey(row.key())) {
-                // Hardly anybody asks for it. If so, get first writes the queue.
+                // A new event's key is rarely read again. If it is, get first writes the queue.
                 continue;
             }
             Write write = row.resolve(guess(row.key()), guess(row.origin()), new Notes());
@@ -203,6 +174,18 @@ public final class LedgerWriter implements RowStore {
     }
 
     private void enqueue(Part part) {
+        warnOfUnclearAuthor(part);
+        for (RowWrite row : queue.add(part)) {
+            if (row.mode() == RowWrite.Mode.INSERT || row.mode() == RowWrite.Mode.EVENT) {
+                expect(row.key(), StoredRow.ABSENT);
+            }
+        }
+        for (RowWrite row : part.rows()) {
+            cacheWeight += row.key().weight();
+        }
+    }
+
+    private void warnOfUnclearAuthor(Part part) {
         if (!part.author().hasEndUser() && part.details().containsKey("context")) {
             progress.warnOnce("a message names no valid user, so it is only in '" + name.transactions()
                     + "': expected JSON whose \"user\" is a text or a number");
@@ -217,22 +200,6 @@ public final class LedgerWriter implements RowStore {
                             + " all its changes. The other user is only in the field overruled_users of '"
                             + name.transactions() + "'");
         }
-        int weight = part.weight();
-        if (queue.isEmpty() || !queue.get(queue.size() - 1).takes(part, weight)) {
-            queue.add(new Batch());
-        }
-        Batch batch = queue.get(queue.size() - 1);
-        batch.parts.add(part);
-        batch.weight += weight;
-        for (RowWrite row : part.rows()) {
-            batch.keys.add(row.key());
-            cacheWeight += row.key().weight();
-            if (queuedKeys.add(row.key())
-                    && (row.mode() == RowWrite.Mode.INSERT || row.mode() == RowWrite.Mode.EVENT)) {
-                expect(row.key(), StoredRow.ABSENT);
-            }
-        }
-        queueWeight += weight;
     }
 
     @Override
@@ -243,11 +210,11 @@ public final class LedgerWriter implements RowStore {
     @Override
     public StoredRow get(RowKey key, Supplier<Stream<RowKey>> upcoming) throws IOException {
         if (!recent.containsKey(key)) {
-            if (queuedKeys.contains(key) || recentWeight > CACHE_WEIGHT_MAX) {
+            if (queue.mayWrite(key) || recentWeight > CACHE_WEIGHT_MAX) {
                 flush();
             }
             Stream<RowKey> others =
-                    upcoming.get().filter(other -> !recent.containsKey(other) && !queuedKeys.contains(other));
+                    upcoming.get().filter(other -> !recent.containsKey(other) && !queue.mayWrite(other));
             StoredRow.readAhead(server, null, key, others).forEach((found, stored) -> {
                 recent.put(found, new Recent(stored, false));
                 cache.put(found, stored.withoutValue());
@@ -268,7 +235,7 @@ public final class LedgerWriter implements RowStore {
         if (principal.isEmpty() || (known != null && known.own())) {
             return get(key, upcoming);
         }
-        if (queuedKeys.contains(key)) {
+        if (queue.mayWrite(key)) {
             flush();
         }
         // Only a single get says who wrote a record.
@@ -446,12 +413,10 @@ public final class LedgerWriter implements RowStore {
     }
 
     public void flush() throws IOException {
-        load(queue);
+        load(queue.batches());
         while (!queue.isEmpty()) {
-            write(nextChain());
+            write(queue.nextChain());
         }
-        queuedKeys.clear();
-        queueWeight = 0;
         if (cacheWeight > CACHE_WEIGHT_MAX) {
             cache.clear();
             cacheWeight = 0;
@@ -469,22 +434,6 @@ public final class LedgerWriter implements RowStore {
                 null,
                 keys.filter(key -> !cache.containsKey(key)),
                 (key, stored) -> cache.put(key, stored.withoutValue()));
-    }
-
-    /** The first batches of the queue, as many as fit into a request. */
-    private List<Batch> nextChain() {
-        int length = 0;
-        for (int writes = 0, weight = 0; !sharded && length < Math.min(chainLength, queue.size()); length++) {
-            Batch batch = queue.get(length);
-            writes += batch.keys.size() + batch.parts.size() + 2;
-            weight += batch.weight;
-            if (writes > Part.ROWS_MAX
-                    || weight > Part.WEIGHT_MAX
-                    || batch.second() != queue.get(0).second()) {
-                break;
-            }
-        }
-        return List.copyOf(queue.subList(0, Math.max(1, length)));
     }
 
     /** Writes at least the first batch, and takes what is written from the queue. */
@@ -516,10 +465,7 @@ public final class LedgerWriter implements RowStore {
             before = batch.last().position();
         }
         List<Long> sequences = send(requests);
-        chainLength = sequences.size() < chain.size()
-                ? sequences.size() + 1
-                : Math.min(CHAIN_MAX, chainLength + chain.size());
-        queue.subList(0, sequences.size()).clear();
+        queue.removeWritten(sequences.size(), chain.size());
         for (int i = 0; i < sequences.size(); i++) {
             sequence = sequences.get(i);
             position = chain.get(i).last().position();

@@ -82,8 +82,8 @@ public record ActivityReader(Replica first, DatedCut present, Ledgers ledgers) {
         List<Source> sources = ledgers.pages(at.from, at.to, share, at.remaining, leftOut::add).stream()
                 .map(Source::new)
                 .toList();
-        Bookkeeping hidden = new Bookkeeping(ledgers);
-        ActivityPage page = merge(sources, query.limit(), request.hideBookkeeping() ? hidden : null);
+        Bookkeeping bookkeeping = new Bookkeeping(ledgers);
+        ActivityPage page = merge(sources, query.limit(), request.hideBookkeeping() ? bookkeeping : null);
         String remaining = sources.stream()
                 .map(source -> Long.toString(source.remaining()))
                 .collect(Collectors.joining("."));
@@ -96,7 +96,7 @@ public record ActivityReader(Replica first, DatedCut present, Ledgers ledgers) {
                         .with(List.copyOf(leftOut))
                         .with(unknownField(query, at.to))
                         .with(futureStart(request.from())),
-                hidden.found());
+                bookkeeping.hidden());
     }
 
     /** The end of today is a usual start. A later one is rather a mistyped year. */
@@ -169,7 +169,7 @@ public record ActivityReader(Replica first, DatedCut present, Ledgers ledgers) {
     }
 
     /** Stops where the next row might be one that a ledger has yet to read. */
-    private static ActivityPage merge(List<Source> sources, int limit, @Nullable Bookkeeping hidden)
+    private static ActivityPage merge(List<Source> sources, int limit, @Nullable Bookkeeping bookkeeping)
             throws IOException {
         List<ActivityPage.Row> rows = new ArrayList<>();
         Source next = latest(sources);
@@ -177,7 +177,7 @@ public record ActivityReader(Replica first, DatedCut present, Ledgers ledgers) {
                 !next.rows.isEmpty() && rows.size() < limit && bytes < ActivityPage.BYTES_MAX;
                 next = latest(sources)) {
             ActivityPage.Row row = next.rows.remove();
-            if (hidden == null || !hidden.includes(row)) {
+            if (bookkeeping == null || !bookkeeping.tryHide(row)) {
                 bytes += row.size();
                 rows.add(row);
             }

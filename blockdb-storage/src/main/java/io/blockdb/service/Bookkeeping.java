@@ -45,7 +45,7 @@ public final class Bookkeeping {
 
     private final Moment moment;
     private final Map<TableName, Optional<String>> owners = new HashMap<>();
-    private long found;
+    private long hidden;
 
     /** @param moment may read all tables, because an auditor sees entries without their values */
     Bookkeeping(Moment moment) {
@@ -79,8 +79,21 @@ public final class Bookkeeping {
         return (",\"bookkeeping\":\"" + HexFormat.of().toHexDigits(checksum) + "\"}").getBytes(UTF_8);
     }
 
-    /** Whether an entry is bookkeeping. */
-    boolean includes(ActivityPage.Row row) throws IOException {
+    /** Counts an entry as hidden if it is bookkeeping. Returns whether the caller must leave it out. */
+    boolean tryHide(ActivityPage.Row row) throws IOException {
+        boolean hides = isBookkeeping(row);
+        if (hides) {
+            hidden++;
+        }
+        return hides;
+    }
+
+    /** How many entries {@link #tryHide} has hidden. */
+    long hidden() {
+        return hidden;
+    }
+
+    private boolean isBookkeeping(ActivityPage.Row row) throws IOException {
         RecordChange change = row.change();
         RecordChange.Value after = change.after();
         boolean readded = change.before() == null && change.baseSequence() >= 0;
@@ -88,17 +101,10 @@ public final class Bookkeeping {
             return false;
         }
         byte[] value = bytes(row, after);
-        boolean tagged = value != null
+        return value != null
                 && value.length > TAG_BYTES
                 && Arrays.equals(
                         value, withTag(change.key(), bytes(row, change.before()), value, value.length - TAG_BYTES));
-        found += tagged ? 1 : 0;
-        return tagged;
-    }
-
-    /** How many entries {@link #includes} has recognised. */
-    long found() {
-        return found;
     }
 
     private boolean isByOwner(ActivityPage.Row row) throws IOException {

@@ -119,8 +119,8 @@ final class DefinitionsImport {
         // A refused import must not leave an empty database behind.
         if (!exists(source)) {
             ImportPlan plan = new ImportPlan(file, new TargetState(now(session)), id(""), 0);
-            if (isRefused(plan)) {
-                return Result.REFUSED;
+            if (!plan.conflicts().isEmpty()) {
+                return refuse(plan.conflicts());
             }
             if (dryRun) {
                 noteViolations();
@@ -158,8 +158,8 @@ final class DefinitionsImport {
         if (plan.isComplete()) {
             messages.note("this file was already imported, and nothing is written again");
             plan.conflicts().stream().limit(CONFLICTS_SHOWN).forEach(messages::note);
-        } else if (isRefused(plan)) {
-            return Result.REFUSED;
+        } else if (!plan.conflicts().isEmpty()) {
+            return refuse(plan.conflicts());
         } else {
             if (plan.isBegun()) {
                 messages.note("an import of this file was interrupted: continuing it");
@@ -210,13 +210,10 @@ final class DefinitionsImport {
         return done[0];
     }
 
-    private boolean isRefused(ImportPlan plan) {
-        List<String> conflicts = plan.conflicts();
-        if (!conflicts.isEmpty()) {
-            conflicts.stream().limit(CONFLICTS_SHOWN).forEach(messages::error);
-            messages.note("nothing was written, because of " + CountFormat.format(conflicts.size(), "conflict"));
-        }
-        return !conflicts.isEmpty();
+    private Result refuse(List<String> conflicts) {
+        conflicts.stream().limit(CONFLICTS_SHOWN).forEach(messages::error);
+        messages.note("nothing was written, because of " + CountFormat.format(conflicts.size(), "conflict"));
+        return Result.REFUSED;
     }
 
     private void noteViolations() {

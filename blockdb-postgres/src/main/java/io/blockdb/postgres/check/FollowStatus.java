@@ -81,7 +81,14 @@ public final class FollowStatus implements Report {
         slot = source.slot();
         long end = source.endOfLog();
         lagBytes = stored.lsn() == 0 ? 0 : Math.max(0, end - stored.lsn());
-        lagSeconds = stored.lsn() != 0 && hasLog(source, server) ? peek(source, end) : null;
+        FollowException lost = stored.lsn() == 0 ? null : findLostLog(source, server);
+        boolean hasLog = stored.lsn() != 0 && lost == null;
+        if (lost != null) {
+            problems.add(lost.withStatements());
+        } else if (hasLog) {
+            noteGaps(source);
+        }
+        lagSeconds = hasLog ? peek(source, end) : null;
         for (TableName table : state.doubted()) {
             Doubt doubt = state.table(table).doubt();
             if (doubt != null && !doubt.halt().isEmpty()) {
@@ -94,8 +101,8 @@ public final class FollowStatus implements Report {
         unfollowed = new SchemaTables(source).survey(state);
     }
 
-    /** Whether the slot continues the ledger. Notes why not, and any gap that the catalog shows. */
-    private boolean hasLog(Source source, LedgerServer server) throws IOException, SQLException {
+    /** Why the slot does not continue the ledger; null if it does. */
+    private @Nullable FollowException findLostLog(Source source, LedgerServer server) throws IOException, SQLException {
         // A running follower moves both. Its slot is never ahead of a position that was read after it.
         Position later = Position.read(LedgerTables.fixedMoment(server), name.position());
         try {
@@ -105,16 +112,19 @@ public final class FollowStatus implements Report {
             if (slot != null && later != null && slot.confirmed() > later.lsn()) {
                 source.requireSlot(name.inSource(), later.lsn());
             }
+            return null;
         } catch (FollowException e) {
-            problems.add(e.withStatements());
-            return false;
+            return e;
         }
+    }
+
+    /** Adds a problem for each gap that the catalog shows. */
+    private void noteGaps(Source source) throws IOException, SQLException {
         MigrationWatcher.findGaps(state, state.followed(), new SourceCatalog(source).read(state.oids(state.followed())))
                 .values()
                 .stream()
                 .distinct()
                 .forEach(gap -> problems.add(FollowException.needsRepair(gap).withStatements()));
-        return true;
     }
 
     /**

@@ -157,6 +157,7 @@ public final class ChangeStream implements AutoCloseable {
                 if (message instanceof LogMessage.NonTransactional) {
                     sawNonTransactional = true;
                 } else if (bytes != null && message != null && !isRepeated(message)) {
+                    rememberTrigger(message);
                     inTransaction = !(message instanceof LogMessage.Commit);
                     if (message instanceof LogMessage.Begin
                             || message instanceof LogMessage.Context
@@ -179,13 +180,15 @@ public final class ChangeStream implements AutoCloseable {
 
     /** The trigger sends its message for each statement, and often the same one. */
     private boolean isRepeated(LogMessage message) {
-        boolean repeated = message.equals(lastOfTrigger);
+        return message.equals(lastOfTrigger);
+    }
+
+    private void rememberTrigger(LogMessage message) {
         if (message instanceof LogMessage.Begin) {
             lastOfTrigger = null;
         } else if (message instanceof LogMessage.Context context && context.fromTrigger()) {
             lastOfTrigger = message;
         }
-        return repeated;
     }
 
     /** The changes of one LSN, and the relations and types among them. COPY gives one LSN to a page of rows, which may be long. */

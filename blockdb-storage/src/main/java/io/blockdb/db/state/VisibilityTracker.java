@@ -80,7 +80,7 @@ public final class VisibilityTracker {
     }
 
     private void show(@Nullable LedgerPoint head) {
-        if (head != null && !index.erasures().holdsBack(head.entries())) {
+        if (head != null && index.erasures().tryPublish(head.entries())) {
             published = new PublishedState(head.entries(), head.blocks(), head.timestamp());
             if (index.erasures().pending() > 0) {
                 index.wake();

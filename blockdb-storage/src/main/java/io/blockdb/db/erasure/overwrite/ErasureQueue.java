@@ -141,23 +141,25 @@ public final class ErasureQueue {
     }
 
     /**
-     * Whether entries below {@code entries} must stay invisible because one of them has no value and none of them
-     * erases it. It may also hold back a point between two such pairs, but never the end of what was applied. The
-     * caller publishes the entries if this returns false.
+     * Records that the caller publishes the entries below {@code entries}, if it may. It may not while one of them has no
+     * value and none of them erases it. A point between two such pairs may be refused too, but never the end of what was
+     * applied.
+     *
+     * @return false if the entries must stay invisible. Nothing has changed then
      */
-    public boolean holdsBack(long entries) {
+    public boolean tryPublish(long entries) {
         if (!hasLacking) {
-            return false;
+            return true;
         }
         synchronized (this) {
             if (unexplained.next(0) < entries || (explainedFrom < entries && entries <= explainedTo)) {
-                return true;
+                return false;
             }
             if (explainedTo < entries) {
                 explainedFrom = SequenceSet.NONE;
             }
             hasLacking = !unexplained.isEmpty() || explainedFrom != SequenceSet.NONE;
-            return false;
+            return true;
         }
     }
 

@@ -67,7 +67,7 @@ class ErasureQueueTest {
             }
             long end = sequence + 1;
             long asked = random.nextBoolean() ? end : random.nextLong(published, end + 1);
-            boolean heldBack = queue.holdsBack(asked);
+            boolean heldBack = !queue.tryPublish(asked);
             if (asked == end || !heldBack) {
                 assertEquals(mustHoldBack(erasureOfMissing, asked), heldBack, asked + " of " + end + " entries");
             }

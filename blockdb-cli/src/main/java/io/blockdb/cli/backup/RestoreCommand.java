@@ -321,25 +321,7 @@ public final class RestoreCommand extends SentenceCommand {
             for (int shard = 0; shard < reports.size(); shard++) {
                 print(reports.get(shard), places.apply(shard));
             }
-            if (result != null && !result.missingKeys().isEmpty()) {
-                out().line("Could not read %s, and lost %s. %s lists them"
-                        .formatted(
-                                CountFormat.format(result.damagedObjects(), "object"),
-                                CountFormat.format(result.lostValues(), "value"),
-                                Text.printable(
-                                        directory.resolve(RestoreResult.LOST).toString())));
-            } else if (result != null && result.lostEntries() + result.lostValues() + result.damagedObjects() > 0) {
-                out().line("Left out %s, lost %s, and found %s. %s lists them"
-                        .formatted(
-                                CountFormat.format(result.lostEntries(), "entry"),
-                                CountFormat.format(result.lostValues(), "value"),
-                                CountFormat.format(result.damagedObjects(), "missing or damaged object"),
-                                Text.printable(
-                                        directory.resolve(RestoreResult.LOST).toString())));
-            } else if (Files.exists(directory.resolve(RestoreResult.LOST))) {
-                out().line("Left out missing or damaged time stamps. "
-                        + Text.printable(directory.resolve(RestoreResult.LOST).toString()) + " lists them");
-            }
+            printLosses(directory.resolve(RestoreResult.LOST), result);
             if (result != null) {
                 printList(
                         "Carried over from later blocks:", result.protections().carried());
@@ -371,6 +353,27 @@ public final class RestoreCommand extends SentenceCommand {
         if (!reports.get(0).withKeys()) {
             SigningAdvice.of(directory, reports.size(), result != null && result.isReadOnly(), detached)
                     .forEach(messages()::note);
+        }
+    }
+
+    /** @param list the file in which the restore has listed what it lacks */
+    private void printLosses(Path list, @Nullable RestoreResult result) throws IOException {
+        String listed = Text.printable(list.toString()) + " lists them";
+        if (result != null && !result.missingKeys().isEmpty()) {
+            out().line("Could not read %s, and lost %s. %s"
+                    .formatted(
+                            CountFormat.format(result.damagedObjects(), "object"),
+                            CountFormat.format(result.lostValues(), "value"),
+                            listed));
+        } else if (result != null && result.lostEntries() + result.lostValues() + result.damagedObjects() > 0) {
+            out().line("Left out %s, lost %s, and found %s. %s"
+                    .formatted(
+                            CountFormat.format(result.lostEntries(), "entry"),
+                            CountFormat.format(result.lostValues(), "value"),
+                            CountFormat.format(result.damagedObjects(), "missing or damaged object"),
+                            listed));
+        } else if (Files.exists(list)) {
+            out().line("Left out missing or damaged time stamps. " + listed);
         }
     }
 

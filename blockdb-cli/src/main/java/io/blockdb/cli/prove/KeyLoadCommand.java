@@ -11,12 +11,10 @@ import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -51,82 +49,116 @@ final class KeyLoadCommand extends BaseCommand {
             description = "Whose keys to take, where the folders have those of several members for one ledger.")
     private @Nullable String member;
 
+    /**
+     * What the command does with one ledger.
+     *
+     * @param active the ledger's active keys that were not stolen
+     * @param taken the saved keys to load, all of one member; empty if there are none, and after a refusal
+     * @param refusal why the directory must not get its saved keys; null if nothing prevents that
+     * @param notes what the user must know about its other keys
+     */
+    private record Plan(
+            Path directory,
+            List<LedgerKey> active,
+            List<LedgerKey> taken,
+            @Nullable String refusal,
+            List<String> notes) {
+        /** The members that have active keys too, and do not get them. It needs a key that is taken. */
+        Stream<String> otherMembers() {
+            return active.stream()
+                    .map(LedgerKey::node)
+                    .filter(name -> !name.equals(taken.get(0).node()));
+        }
+    }
+
     @Override
     public Integer call() throws IOException {
         root().requireDirectory("key load", "run it with -d on the server's machine");
         SavedKeys saved = SavedKeys.read(places);
         SavedThefts thefts = SavedThefts.read(places);
-        List<Path> directories = new ArrayList<>();
-        Map<Path, List<LedgerKey>> chosen = new LinkedHashMap<>();
-        Set<String> names = new TreeSet<>();
-        Set<String> others = new TreeSet<>();
-        List<String> notes = new ArrayList<>();
-        List<String> refusals = new ArrayList<>();
+        List<Plan> plans = new ArrayList<>();
         for (DatabaseProvider ledger : LedgerOption.each(database())) {
-            Path directory = Objects.requireNonNull(ledger.directory());
-            directories.add(directory);
-            List<LedgerKey> keys = withoutStolen(ledger, saved, thefts, notes);
-            List<LedgerKey> usable =
-                    keys.stream().filter(key -> key.active() && saved.has(key)).toList();
-            usable.forEach(key -> names.add(key.node()));
-            SavedKeys own = SavedKeys.inLedger(directory, keys);
-            if (!usable.isEmpty()) {
-                List<LedgerKey> taken = ofOneMember(usable);
-                String refusal = refusal(
-                        directory,
-                        taken.get(0).node(),
-                        keys.stream()
-                                .filter(key -> key.active() && own.has(key))
-                                .toList());
-                if (!refusal.isEmpty()) {
-                    // A restored server soon makes its own keys for the shards in which another member signs.
-                    refusals.add(refusal);
-                    continue;
-                }
-                chosen.put(directory, taken);
-                keys.stream()
-                        .filter(key ->
-                                key.active() && !key.node().equals(taken.get(0).node()))
-                        .forEach(key -> others.add(key.node()));
-            } else if (keys.stream().noneMatch(key -> key.active() && own.has(key))) {
-                notes.add(directory + " still has no private key. " + WHEN_LOST);
-            }
-            if (usable.isEmpty() && keys.stream().anyMatch(saved::has)) {
-                notes.add("the saved keys of " + directory + " are retired, and sign no more");
+            plans.add(plan(ledger, saved, thefts));
+        }
+        List<Plan> loads = plans.stream().filter(plan -> !plan.taken().isEmpty()).toList();
+        if (!loads.isEmpty()) {
+            requireKnownMember(plans, saved);
+        }
+        // The thefts count even if no key is left to load.
+        for (Plan plan : plans) {
+            for (String id : thefts.loadInto(plan.directory())) {
+                messages().note("the theft of key " + id + " is recorded again in " + plan.directory());
             }
         }
-        if (member != null && !chosen.isEmpty() && !names.contains(member)) {
-            throw new UsageException("--member: expected one of " + Text.printable(names.toString()) + ", found '"
-                    + Text.printable(member) + "'");
-        }
-        // The thefts count also if no key is left to load.
-        for (Path directory : directories) {
-            for (String id : thefts.loadInto(directory)) {
-                messages().note("the theft of key " + id + " is recorded again in " + directory);
-            }
-        }
-        if (chosen.isEmpty() && !refusals.isEmpty()) {
+        List<String> refusals =
+                plans.stream().map(Plan::refusal).filter(Objects::nonNull).toList();
+        if (loads.isEmpty() && !refusals.isEmpty()) {
             throw new UsageException("nothing was loaded: " + refusals.get(0));
         }
-        refusals.forEach(refusal -> notes.add("a shard is left as it is: " + refusal));
-        notes.forEach(messages()::note);
-        if (chosen.isEmpty()) {
+        plans.forEach(plan -> plan.notes().forEach(messages()::note));
+        // A restored server soon makes its own keys for the shards in which another member signs.
+        refusals.forEach(refusal -> messages().note("a shard is left as it is: " + refusal));
+        if (loads.isEmpty()) {
             throw new IOException(
                     "nothing was loaded: no file in " + places + " has an active key of this database that may sign."
                             + " 'key --output table' shows the ids of the active keys");
         }
-        for (Map.Entry<Path, List<LedgerKey>> ledger : chosen.entrySet()) {
-            for (LedgerKey key : ledger.getValue()) {
-                out().line(saved.loadInto(ledger.getKey(), key).toString());
+        load(loads, saved);
+        return ExitCode.DONE;
+    }
+
+    /** Decides about one ledger, and changes nothing. */
+    private Plan plan(DatabaseProvider ledger, SavedKeys saved, SavedThefts thefts) throws IOException {
+        Path directory = Objects.requireNonNull(ledger.directory());
+        List<String> notes = new ArrayList<>();
+        List<LedgerKey> keys = withoutStolen(ledger, saved, thefts, notes);
+        List<LedgerKey> active = keys.stream().filter(LedgerKey::active).toList();
+        List<LedgerKey> usable = active.stream().filter(saved::has).toList();
+        SavedKeys own = SavedKeys.inLedger(directory, keys);
+        List<LedgerKey> present = active.stream().filter(own::has).toList();
+        if (!usable.isEmpty()) {
+            List<LedgerKey> taken = ofOneMember(usable);
+            String refusal = refusal(directory, taken.get(0).node(), present);
+            return new Plan(directory, active, refusal == null ? taken : List.of(), refusal, notes);
+        }
+        if (present.isEmpty()) {
+            notes.add(directory + " still has no private key. " + WHEN_LOST);
+        }
+        if (keys.stream().anyMatch(saved::has)) {
+            notes.add("the saved keys of " + directory + " are retired, and sign no more");
+        }
+        return new Plan(directory, active, List.of(), null, notes);
+    }
+
+    /** Refuses a {@code --member} that has no active key among the saved ones. */
+    private void requireKnownMember(List<Plan> plans, SavedKeys saved) {
+        List<String> names = plans.stream()
+                .flatMap(plan -> plan.active().stream())
+                .filter(saved::has)
+                .map(LedgerKey::node)
+                .distinct()
+                .sorted()
+                .toList();
+        if (member != null && !names.contains(member)) {
+            throw new UsageException("--member: expected one of " + Text.printable(names.toString()) + ", found '"
+                    + Text.printable(member) + "'");
+        }
+    }
+
+    private void load(List<Plan> plans, SavedKeys saved) throws IOException {
+        for (Plan plan : plans) {
+            for (LedgerKey key : plan.taken()) {
+                out().line(saved.loadInto(plan.directory(), key).toString());
             }
         }
+        List<String> others =
+                plans.stream().flatMap(Plan::otherMembers).distinct().sorted().toList();
         if (!others.isEmpty()) {
             messages()
                     .note("a member that starts without its key makes a new one. If that happens to "
                             + Text.printable(String.join(" or ", others))
                             + ", run 'key save' there, and hand out the new output of 'key list'");
         }
-        return ExitCode.DONE;
     }
 
     /** The keys of a ledger, except those that it or the saved files know as stolen. */
@@ -145,8 +177,8 @@ final class KeyLoadCommand extends BaseCommand {
         return keys;
     }
 
-    /** Why a directory with some active keys must not get those of a member; empty if it may. */
-    private static String refusal(Path directory, String member, List<LedgerKey> present) {
+    /** Why a directory with some active keys must not get those of a member; null if it may. */
+    private static @Nullable String refusal(Path directory, String member, List<LedgerKey> present) {
         for (LedgerKey key : present) {
             if (!key.node().equals(member)) {
                 return directory + " has the key of member "
@@ -155,10 +187,13 @@ final class KeyLoadCommand extends BaseCommand {
                         + ", first delete keys/" + key.key().keyId() + ".pem there";
             }
         }
-        return "";
+        return null;
     }
 
-    /** A server with the keys of two members could sign for both. A shard that the named member lacked takes another's. */
+    /**
+     * A server with the keys of two members could sign for both.
+     * If a shard has no saved key of the member that {@code --member} names, it gets those of another member.
+     */
     private List<LedgerKey> ofOneMember(List<LedgerKey> keys) {
         List<String> names = keys.stream().map(LedgerKey::node).distinct().toList();
         if (names.size() > 1 && member == null) {

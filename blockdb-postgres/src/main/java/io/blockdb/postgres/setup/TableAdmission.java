@@ -104,10 +104,8 @@ public final class TableAdmission {
                         .toList())
                 .withOptions(selection.options());
         Map<TableName, Boolean> named = selection.named();
-        Map<String, Long> oids = catalog.resolve(Stream.concat(named.keySet().stream(), selection.chosen().stream())
-                .map(TableName::toString)
+        Map<TableName, SourceTable> found = lookUp(Stream.concat(named.keySet().stream(), selection.chosen().stream())
                 .toList());
-        Map<Long, SourceTable> found = catalog.read(oids.values()).tables();
         Map<TableName, Boolean> events = new TreeMap<>();
         state.followed().forEach(name -> events.put(name, state.table(name).events()));
         Map<TableName, Candidate> candidates = new TreeMap<>();
@@ -116,25 +114,14 @@ public final class TableAdmission {
         Set<TableName> mentioned = new TreeSet<>(named.keySet());
         mentioned.addAll(selection.chosen());
         for (TableName given : mentioned) {
-            SourceTable table = found.get(oids.getOrDefault(given.toString(), 0L));
+            SourceTable table = found.get(given);
             TableName known = findKnown(state, given, table);
             if (known != null) {
                 TableState old = state.table(known);
                 events.put(known, named.getOrDefault(given, old.events()));
-                SourceDefinition definition = table != null && table.oid() == old.oid() ? table.definition() : old.definition();
-                ColumnChoice choice = choose(given, old.choice(), columnsWithSuccessor(definition, table), definition, true);
-                if (!choice.hidesSameAs(old.choice())) {
-                    progress.note("the new choice of columns changes the current records of '" + known
-                            + "'. Earlier values stay until you erase them");
-                    if (table != null) {
-                        progress.warnOfLostColumns(
-                                old, table, old.with(choice).choiceFor(table), selection.excludedOf(table.name()));
-                    }
-                    long since = MigrationWatcher.since(writer.position());
-                    boolean followed = old.status() == TableState.Status.FOLLOWED;
-                    changed.put(known, (followed ? old.doubted(Doubt.Cause.COLUMNS, since) : old).with(choice));
-                } else if (!choice.undecided().equals(old.choice().undecided())) {
-                    changed.put(known, old.with(choice));
+                TableState next = withChosenColumns(given, known, old, table);
+                if (next != null) {
+                    changed.put(known, next);
                 }
             } else if (!named.containsKey(given)
                     && state.schemas().stream()
@@ -187,6 +174,46 @@ public final class TableAdmission {
             requireDisjoint(chosen, candidates.values());
         }
         return admit(chosen, candidates, events);
+    }
+
+    /** The tables of PostgreSQL that have these names now. A name that no table has is missing. */
+    private Map<TableName, SourceTable> lookUp(List<TableName> names) throws IOException, SQLException {
+        Map<String, Long> oids =
+                catalog.resolve(names.stream().map(TableName::toString).toList());
+        Map<Long, SourceTable> tables = catalog.read(oids.values()).tables();
+        Map<TableName, SourceTable> found = new TreeMap<>();
+        for (TableName name : names) {
+            SourceTable table = tables.get(oids.getOrDefault(name.toString(), 0L));
+            if (table != null) {
+                found.put(name, table);
+            }
+        }
+        return found;
+    }
+
+    /**
+     * Applies the command's choice of columns to a table that the follower knows. Returns null if that changes nothing.
+     *
+     * @param given its name in the command
+     * @param known its name in the ledger
+     * @param table the table of PostgreSQL that has the given name now; null if there is none
+     */
+    private @Nullable TableState withChosenColumns(
+            TableName given, TableName known, TableState old, @Nullable SourceTable table) {
+        SourceDefinition definition = table != null && table.oid() == old.oid() ? table.definition() : old.definition();
+        ColumnChoice choice = choose(given, old.choice(), columnsWithSuccessor(definition, table), definition, true);
+        if (choice.hidesSameAs(old.choice())) {
+            return choice.undecided().equals(old.choice().undecided()) ? null : old.with(choice);
+        }
+        progress.note("the new choice of columns changes the current records of '" + known
+                + "'. Earlier values stay until you erase them");
+        if (table != null) {
+            progress.warnOfLostColumns(
+                    old, table, old.with(choice).choiceFor(table), selection.excludedOf(table.name()));
+        }
+        long since = MigrationWatcher.since(writer.position());
+        boolean followed = old.status() == TableState.Status.FOLLOWED;
+        return (followed ? old.doubted(Doubt.Cause.COLUMNS, since) : old).with(choice);
     }
 
     /**

@@ -45,13 +45,16 @@ public final class CopyThinner {
     /** The segments that have received erased values, and were not dealt with since. */
     private final TreeSet<Long> received = new TreeSet<>();
 
-    /** The last segment when {@link #makeRoom} last looked at the sealed ones; -1 before the first call. */
-    private long last = -1;
+    /** The last segment when {@link #makeRoom} last looked at the sealed ones. */
+    private long lastSegment;
+
+    /** Whether {@link #resume} was called. */
+    private boolean resumed;
 
     /** The size of the sealed segments. It is not updated once it is too large to cause an early seal. */
     private long sealedBytes;
 
-    /** The bytes of erased values that the segment {@link #last} has received since it was measured. */
+    /** The bytes of erased values that the segment {@link #lastSegment} has received since it was measured. */
     private long erasedInLast;
 
     public CopyThinner(Ledger ledger, SegmentThinner thinner, Options options) {
@@ -69,14 +72,14 @@ public final class CopyThinner {
      */
     public synchronized void makeRoom() throws IOException {
         try {
-            if (last < 0) {
+            if (!resumed) {
                 resume();
             }
-            if (last == segments.segments() && isEarlySealDue()) {
+            if (lastSegment == segments.segments() && isEarlySealDue()) {
                 erasedInLast = 0;
-                thin(last);
+                thin(lastSegment);
             }
-            if (last != segments.segments()) {
+            if (lastSegment != segments.segments()) {
                 thinSealed();
             }
         } catch (IOException | CancellationException e) {
@@ -89,7 +92,7 @@ public final class CopyThinner {
 
     /** An interrupted copy has not saved how much it wrote, so it may be all of a segment. */
     private void resume() throws IOException {
-        last = 0;
+        resumed = true;
         long newest = segments.segments();
         for (long number = Math.max(1, newest - 1); number <= newest; number++) {
             long hint = space.of(number);
@@ -109,9 +112,9 @@ public final class CopyThinner {
     }
 
     private void thinSealed() throws IOException {
-        last = segments.segments();
-        erasedInLast = received.contains(last) ? space.of(last) : 0;
-        for (long number : List.copyOf(received.headSet(last))) {
+        lastSegment = segments.segments();
+        erasedInLast = received.contains(lastSegment) ? space.of(lastSegment) : 0;
+        for (long number : List.copyOf(received.headSet(lastSegment))) {
             // Whatever goes wrong with one segment, it must not hold up the later ones.
             received.remove(number);
             if (space.of(number) >= thinner.storedSize(number) / GAIN_PART && !thin(number)) {
@@ -119,8 +122,8 @@ public final class CopyThinner {
                 break;
             }
         }
-        if (last > 1 && sealedBytes < EARLY_SEAL_PART * segmentSize) {
-            sealedBytes = Math.max(0, segments.bytes() - thinner.storedSize(last));
+        if (lastSegment > 1 && sealedBytes < EARLY_SEAL_PART * segmentSize) {
+            sealedBytes = Math.max(0, segments.bytes() - thinner.storedSize(lastSegment));
         }
     }
 
@@ -146,7 +149,7 @@ public final class CopyThinner {
             return;
         }
         long number = place.segment();
-        erasedInLast += number == last ? bytes : 0;
+        erasedInLast += number == lastSegment ? bytes : 0;
         try {
             if (received.add(number)) {
                 // From here on the number says that the segment has erased values, which the index cannot tell yet.

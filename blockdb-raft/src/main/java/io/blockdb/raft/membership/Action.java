@@ -7,6 +7,11 @@ import org.apache.ratis.protocol.RaftGroupId;
 
 /** What {@link Lifecycle} has the {@link LifecycleRunner} do. The process may crash after each. */
 sealed interface Action {
+    /** Whether its result is the next event. */
+    default boolean hasResult() {
+        return this instanceof Request || this instanceof Copy;
+    }
+
     record Mark(Marker marker) implements Action {}
 
     record Unmark(Marker marker) implements Action {}

@@ -41,6 +41,12 @@ record Lifecycle(String nodeId, int shard, int founders) {
      * @param then what the replica does in that state. These actions may wait for other servers
      */
     record Transition(List<Action> before, MemberState state, List<Action> then) {
+        Transition {
+            // The runner would drop the result of any other action.
+            assert before.stream().noneMatch(Action::hasResult) : before;
+            assert then.isEmpty() || then.subList(0, then.size() - 1).stream().noneMatch(Action::hasResult) : then;
+        }
+
         Transition after(Action... actions) {
             return new Transition(List.of(actions), state, then);
         }
@@ -55,6 +61,7 @@ record Lifecycle(String nodeId, int shard, int founders) {
     }
 
     Transition step(MemberState state, Event event) {
+        assert canHappen(event, state) : event + " in " + state;
         if (event instanceof Event.Stopped stopped) {
             return to(new Stopped(stopped.reason()));
         } else if (state instanceof Stopped) {
@@ -86,6 +93,20 @@ record Lifecycle(String nodeId, int shard, int founders) {
         return to(new Serving(((Event.CaughtUp) event).nanos(), ""))
                 .after(new Unmark(Marker.FORMING), new Unmark(Marker.REMOVED), Command.FORGET_INVITATION)
                 .then(Command.BEGIN_SERVING);
+    }
+
+    /** The result of an action arrives only in a phase that starts this action. The other events can come at any time. */
+    private static boolean canHappen(Event event, MemberState state) {
+        if (event instanceof Event.NotInvited || event instanceof Event.Planned) {
+            return state instanceof Searching || state instanceof Recovering || state instanceof Removed;
+        } else if (event instanceof Event.Copied) {
+            return state instanceof Copying;
+        } else if (event instanceof Event.Added) {
+            return state instanceof Joining;
+        } else if (event instanceof Event.CaughtUp) {
+            return state instanceof CatchingUp;
+        }
+        return true;
     }
 
     private Transition observed(MemberState state, Event.Observed seen) {

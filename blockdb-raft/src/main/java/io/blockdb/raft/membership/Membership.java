@@ -302,6 +302,7 @@ public final class Membership {
     }
 
     private void commitRemoval(GroupMembers members, String nodeId) throws IOException {
+        assert Thread.holdsLock(this) : "one change at a time";
         RaftPeer known = members.find(nodeId);
         if (known == null) {
             return;
@@ -331,6 +332,7 @@ public final class Membership {
      * of its own. The newcomer repeats its request, so the next leader goes on where this one has stopped.
      */
     private void commitAddition(GroupMembers before, MembershipChange change) throws IOException {
+        assert Thread.holdsLock(this) : "one change at a time";
         RaftPeer newcomer = ReplicationGroup.peer(change.peerId(), change.raftAddress());
         if (before.voters().contains(newcomer)) {
             return;
@@ -360,7 +362,13 @@ public final class Membership {
                         newcomer);
             }
         }
+        assert members.voters().stream().noneMatch(voter -> sharesNameOrAddress(voter, change)) : members;
         group.setMembers(members, members.withVoter(newcomer));
+    }
+
+    private static boolean sharesNameOrAddress(RaftPeer voter, MembershipChange change) {
+        return Voter.nameOf(voter.getId()).equals(change.nodeId())
+                || voter.getAddress().equals(change.raftAddress());
     }
 
     /**

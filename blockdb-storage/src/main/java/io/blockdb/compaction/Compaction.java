@@ -25,9 +25,16 @@ public record Compaction(
 
     /** Copies the lists. */
     public Compaction {
+        assert !upper.isEmpty() && isAllIn(level, upper) : upper;
+        assert isAllIn(level + 1, lower) : lower;
+        assert isAllIn(level + 2, grandparents) : grandparents;
         upper = List.copyOf(upper);
         lower = List.copyOf(lower);
         grandparents = List.copyOf(grandparents);
+    }
+
+    private static boolean isAllIn(int level, List<SstableInfo> files) {
+        return files.stream().allMatch(file -> file.level() == level);
     }
 
     /** The level of the output. */

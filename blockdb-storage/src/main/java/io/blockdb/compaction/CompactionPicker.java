@@ -121,12 +121,12 @@ public final class CompactionPicker {
         Collections.reverse(oldestFirst);
         List<SstableInfo> movable = movable(version, oldestFirst);
         if (!movable.isEmpty() && !options.isSmall(Compaction.bytes(movable) / movable.size())) {
-            return move(0, movable);
+            return move(version, 0, movable);
         }
         List<SstableInfo> upper = mergeable(version, oldestFirst);
         if (upper.size() == 1 && movable.contains(upper.get(0))) {
             // The file is small, but there is nothing to merge it with.
-            return move(0, upper);
+            return move(version, 0, upper);
         }
         return merge(version, 0, upper);
     }
@@ -202,7 +202,7 @@ public final class CompactionPicker {
             }
         }
         if (!movable.isEmpty()) {
-            return move(level, movable);
+            return move(version, level, movable);
         }
         if (best == null) {
             throw new IllegalStateException("level " + level + " is over its size without a file");
@@ -236,17 +236,35 @@ public final class CompactionPicker {
         return level < LAST_LEVEL ? version.overlapping(level + 1, range.from(), range.to()) : List.of();
     }
 
-    private static Compaction move(int level, List<SstableInfo> upper) {
+    private static Compaction move(IndexVersion version, int level, List<SstableInfo> upper) {
+        assert leavesNoOlderRevision(version, level, upper) : upper;
+        assert upper.stream().allMatch(file -> below(version, level, CompactionRange.of(file)).isEmpty()) : upper;
         return new Compaction(level, upper, List.of(), List.of(), true);
     }
 
     private static Compaction merge(IndexVersion version, int level, List<SstableInfo> upper) {
+        assert leavesNoOlderRevision(version, level, upper) : upper;
         CompactionRange range = CompactionRange.of(upper);
         List<SstableInfo> lower = below(version, level, range);
         for (SstableInfo file : lower) {
             range = range.with(file);
         }
         return new Compaction(level, upper, lower, below(version, level + 1, range), false);
+    }
+
+    /**
+     * Whether some files that leave their level take along each older file that they overlap. Otherwise a read would find
+     * the older revision of a key first. Only the files of level 0 overlap.
+     */
+    private static boolean leavesNoOlderRevision(IndexVersion version, int level, List<SstableInfo> leaving) {
+        for (SstableInfo file : leaving) {
+            for (SstableInfo other : version.overlapping(level, file.smallestKey(), file.largestKey())) {
+                if (other.largestSequence() < file.largestSequence() && !leaving.contains(other)) {
+                    return false;
+                }
+            }
+        }
+        return true;
     }
 
     /**

@@ -73,6 +73,7 @@ final class ActiveSegment {
 
     void begin(SegmentWriter created) {
         synchronized (syncLock) {
+            assert writer == null : "a segment is sealed before the next one begins";
             writer = created;
         }
     }
@@ -95,6 +96,7 @@ final class ActiveSegment {
             return;
         }
         synchronized (syncLock) {
+            assert syncedBlocks <= before.blocks() : syncedBlocks + " blocks are synced at " + before;
             full.seal(before);
             full.close();
             writer = null;
@@ -118,6 +120,8 @@ final class ActiveSegment {
             if (current == null) {
                 throw new IllegalStateException("the ledger is closed");
             }
+            // Sealing syncs a segment, so all blocks that are not synced lie in this one.
+            assert target.place().segment() == current.header().fileNumber() : target;
             try {
                 current.sync(target.place().offset());
             } catch (IOException | RuntimeException | Error e) {

@@ -104,6 +104,7 @@ final class SegmentPool implements AutoCloseable {
 
     /** Adds a new last segment. */
     void begun(SegmentFormat.Header header) {
+        assert header.fileNumber() == last + 1 : "segment " + header.fileNumber() + " follows " + last;
         headers.put(header.fileNumber(), header);
         frames.begun(header);
         last = header.fileNumber();

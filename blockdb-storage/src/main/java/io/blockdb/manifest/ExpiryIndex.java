@@ -69,6 +69,7 @@ public final class ExpiryIndex {
             buckets = buckets.wider();
             put(table, buckets);
         }
+        assert contains(table, sequence, expiresAt) : "sequence " + sequence + " of " + table;
     }
 
     private synchronized void put(TableName table, TimeBuckets buckets) {

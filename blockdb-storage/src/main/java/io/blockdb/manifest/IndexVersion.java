@@ -305,6 +305,7 @@ public final class IndexVersion {
         if (!files.remove(file) || entries(left) >= file.entries()) {
             throw new IllegalArgumentException(file + " cannot be replaced by " + left);
         }
+        assert left.stream().allMatch(rest -> rest.level() == file.level()) : file + " becomes " + left;
         files.addAll(left);
         return new IndexVersion(
                 number + 1, files, ledgerId, reached, nextNumberAfter(left), erasuresDoneThrough, expiries);

@@ -17,8 +17,8 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * Writes each outbox row once. Its batch ends with a marker under the row's id, on the condition that this key is absent. Markers
- * stay for ever, so they have nothing of a value.
+ * Writes each outbox row once. Its batch ends with a marker under the row's id, on the condition that this key is absent.
+ * Markers stay for ever, so they contain no part of a value.
  *
  * <p>Threading: any thread.
  */

@@ -38,7 +38,7 @@ record OutboxTable(DataSource source) {
 
     /**
      * @param seq puts the rows in order. A restored source gives it out again, so it does not identify a row
-     * @param id is random, and does
+     * @param id a random text that identifies the row
      */
     record Row(long seq, String id, byte[] content) {}
 
@@ -257,7 +257,7 @@ record OutboxTable(DataSource source) {
         }
     }
 
-    /** A connection with the settings that it gets back, because not every pool resets them. */
+    /** A borrowed connection and its original settings. They are restored at the end, because not every pool resets them. */
     private record Borrowed(Connection connection, boolean autoCommit, int isolation) implements AutoCloseable {
         <T> T transact(Work<T> work) throws SQLException {
             connection.setAutoCommit(false);

@@ -60,7 +60,7 @@ final class RowMover {
     private String target = "";
     private long source;
 
-    /** The tables that the ledger was lately seen to know as this source's. */
+    /** The tables for which the ledger has recently confirmed that this source writes them. */
     private final Set<String> knownTables = new HashSet<>();
 
     private long nextRecord = System.nanoTime();

@@ -69,7 +69,8 @@ public record AnswerRequest(
                         .keysOnly()
                         .limit(1),
                 rights::mayName);
-        // The file cannot carry a warning. Without one, it would clear somebody who was never searched for.
+        // The file cannot carry a warning.
+        // Without one, it would suggest that an author did nothing, although nobody searched for that author.
         List<String> warnings = new ArrayList<>(resolved.notes().warnings());
         // Which entries are left out depends on all filters and all pages.
         warnings.removeAll(resolved.notes().leftOut());

@@ -119,7 +119,7 @@ public record AnswerRow(
         return totals.build();
     }
 
-    /** An entry for a builder without conditions. */
+    /** Adapts a checked entry to {@link ChangeBuilder}. No condition on values is evaluated here, so every entry matches. */
     private record Checked(ProvedEntry entry) implements ChangeBuilder.LazyRevision {
         @Override
         public long sequence() {

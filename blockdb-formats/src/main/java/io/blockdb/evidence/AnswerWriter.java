@@ -60,7 +60,7 @@ public final class AnswerWriter {
     private record Blocks(long start, long end) {}
 
     private record RootEntry(long sequence, long blocks, long entries) {
-        /** What needs no receipt: block 0 has no entry of a client. */
+        /** Block 0 has no entry of a client, so this needs no receipt. */
         static final RootEntry EMPTY = new RootEntry(-1, 1, 0);
     }
 

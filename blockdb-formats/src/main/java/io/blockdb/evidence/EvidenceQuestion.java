@@ -149,7 +149,7 @@ public record EvidenceQuestion(
         Map<String, String> texts = new TreeMap<>(given);
         texts.computeIfPresent(
                 "kind", (name, text) -> kinds(text).map(String::valueOf).collect(Collectors.joining(",")));
-        // These three filter also if they are empty. The empty author is that of a write without a login.
+        // These three filters apply even if their text is empty. The empty author is that of a write without a login.
         texts.entrySet()
                 .removeIf(each -> each.getValue().isEmpty()
                         && !List.of("author", "key", "to_key").contains(each.getKey()));

@@ -195,7 +195,8 @@ public final class EvidenceWriter {
     }
 
     /**
-     * Has the table's root written and confirmed for some blocks. Any proof does that, and each shard proves a prefix.
+     * Makes sure that the table's root for some blocks is written and confirmed.
+     * Any proof does that, and each shard proves a prefix.
      *
      * @return null if the root is missing, and the ledger takes none, as in a backup copy
      */

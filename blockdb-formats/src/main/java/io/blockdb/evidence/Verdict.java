@@ -84,7 +84,10 @@ public final class Verdict {
                             .orElseThrow();
         }
 
-        /** Every limit is shown. A ground that a limit has overruled would read like an assurance. */
+        /**
+         * Every reason that limits the claim is shown.
+         * A reason in its favour that a limit has overruled would read like an assurance.
+         */
         Map<Reason, String> shown() {
             Map<Reason, String> shown = new LinkedHashMap<>(grounds);
             shown.keySet().removeIf(reason -> reason.word() != word());

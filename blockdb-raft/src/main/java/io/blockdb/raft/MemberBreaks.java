@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Finds the breaks that only a cluster can know of, and gives the waiting ones to all members.
  *
- * <p>The server that forms a group has its break before that, and every other one fetches the leader's before it joins. So
+ * <p>A server stores its break before it forms a group. Every other server fetches the leader's breaks before it joins. So
  * whoever leads knows of a loss, also after the restored server is gone. Later breaks are passed on until they are written.
  *
  * <p>Threading: any thread.

@@ -175,7 +175,7 @@ public final class Batch {
     }
 
     /**
-     * Has this batch decided as by release 0.3.0, which counts the deleted and expired keys of a range against {@link
+     * Applies the rule of release 0.3.0 to this batch. That rule counts the deleted and expired keys of a range against {@link
      * #CONDITIONS_MAX}. A cluster needs that while it has such a member, and for the proposals that are in its log.
      */
     public Batch countingDeletedKeys() {

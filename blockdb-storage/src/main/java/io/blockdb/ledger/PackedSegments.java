@@ -17,8 +17,8 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Packs the sealed segments of a ledger. Others decide when. A packed file reads as the same bytes as the file that it replaces, so no
- * place in the index changes.
+ * Packs the sealed segments of a ledger. The caller decides when.
+ * A packed file reads as the same bytes as the file that it replaces, so no place in the index changes.
  *
  * <p>The old file goes only after three checks: its blocks match their hashes and digests, they lead to the header of the next
  * segment, and the new file gives the same bytes when both are read from the disk.

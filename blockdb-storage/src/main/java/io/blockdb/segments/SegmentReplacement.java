@@ -72,8 +72,7 @@ public final class SegmentReplacement {
         if (SegmentFile.hasDamagedLayout(fileSystem, segment)) {
             throw new CorruptionException(segment.toString(), 0, 0, "the file is damaged. Run 'verify --repair'");
         }
-        // Without the right to write, removeCopies could overwrite neither the old file nor a new one with the same
-        // rights.
+        // removeCopies must be able to overwrite the old file, and a new one with the same permissions.
         fileSystem.openForWriting(segment).close();
         try (WritableFile out = fileSystem.create(fresh)) {
             keepAccess(fileSystem, segment, fresh);

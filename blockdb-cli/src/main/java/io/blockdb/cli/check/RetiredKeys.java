@@ -97,7 +97,7 @@ final class RetiredKeys implements RetiredKeyPolicy {
                 + " to 'check' with --consistency";
     }
 
-    /** Adds the cure to the refusal of a stolen key that has no proof. */
+    /** If a stolen key is refused for lack of a proof, adds what the user can do. */
     ProofException explained(ProofException refusal) {
         return lacksProof && refusal.reason().contains("stolen key")
                 ? new ProofException(refusal.step(), refusal.reason() + ". " + advice())

@@ -48,7 +48,7 @@ public final class ImportPlan {
     /** The key in {@code _rules} that says whether tables must be created. */
     private static final String IMPLICIT = "_implicit";
 
-    /** When a step is taken. The phases are in their order. */
+    /** The phases of an import, in their order. Each step belongs to one. */
     public enum Phase {
         /** The marker, the checkpoints, and the empty tables. */
         TABLES,

@@ -17,7 +17,7 @@ import java.util.List;
  * @param grants whether the user may grant roles. A server without authentication lets nobody do that
  */
 public record Rights(boolean admin, boolean audits, boolean grants) {
-    /** Those of whoever has the directory. */
+    /** The rights of a user who has opened the data directory. */
     static final Rights ALL = new Rights(true, true, true);
 
     public static Rights of(Database db) throws IOException {

@@ -265,7 +265,10 @@ public final class FollowCommand extends SentenceCommand {
         }
     }
 
-    /** A signal leaves the follower two seconds to record the source's time. Without that record, the previous one counts. */
+    /**
+     * A signal leaves the follower two seconds to record the source's time.
+     * If that fails, the time that it recorded last stays in force.
+     */
     private static void runUntilSignal(Follower follower, PostgresUrl url, @Nullable FollowerName chosen)
             throws IOException, SQLException {
         CompletableFuture<Boolean> ended = new CompletableFuture<>();

@@ -23,7 +23,7 @@ final class Layout {
     static final String SIGNING_KEYS = "signing-keys";
     static final String PUBLIC_KEYS = "blockdb.vkey";
 
-    /** Has all files until they are complete. */
+    /** The folder in which all files stay until they are complete. */
     static final String STAGE = "unfinished-init";
 
     /** The names that stand beside those of the members. */

@@ -52,7 +52,7 @@ final class StagedFolder implements Closeable {
                         target + " contains " + name + ", and init overwrites nothing. Name a new or empty folder");
             }
         }
-        // Only the stage is safe to delete. A server may have used what a killed run has moved out of it.
+        // Only the inner folder is safe to delete. A server may have used what a killed run has moved out of it.
         if (Files.exists(stage)) {
             throw new UsageException("another init has not finished in " + target + ". If it no longer runs, delete "
                     + stage + ", and repeat the command");

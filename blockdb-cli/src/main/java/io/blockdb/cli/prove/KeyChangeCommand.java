@@ -108,7 +108,7 @@ abstract class KeyChangeCommand extends BaseCommand {
     /**
      * Returns whether the key was changed.
      *
-     * @param shard whether it is no error that the ledger has not lost its key
+     * @param shard whether the ledger is a shard. Then it is no error if it still has its key
      */
     private boolean change(Database db, KeyChange change, boolean shard, List<KeyRotation> done) throws IOException {
         KeyRotation rotation;

@@ -74,7 +74,7 @@ public final class KeyCommand extends RecordsCommand {
             stolen.addAll(source.reading(db -> db.proofs().stolenKeys()).keySet());
         }
         if (format == OutputFormat.RAW) {
-            // A plain key has no end, so its reader would believe the thief.
+            // A plain key cannot say that it was stolen, so its reader would accept the thief's signatures.
             print(keys.stream()
                     .filter(key -> !stolen.contains(key.key().keyId()))
                     .toList());

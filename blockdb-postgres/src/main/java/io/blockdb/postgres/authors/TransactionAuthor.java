@@ -183,7 +183,7 @@ public final class TransactionAuthor {
         return Author.onBehalfOf(FOLLOWER, occasion);
     }
 
-    /** No user can pass for the follower. No other name gets this escape, because its percent sign would be escaped. */
+    /** No user can pass for the follower. No other name has this substitute, because a percent sign in a name is escaped too. */
     private static String endUserOf(String name) {
         return name.equals(FOLLOWER) ? name.replace(" ", "%20") : Author.endUserOf(name);
     }

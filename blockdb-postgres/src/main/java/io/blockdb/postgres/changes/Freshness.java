@@ -46,7 +46,7 @@ public final class Freshness {
         writers.retainAll(present);
     }
 
-    /** If so, the next watermark is the cut. */
+    /** Whether the transactions that wrote before the cause have ended. If so, the next watermark is the cut. */
     public boolean haveWritersEnded() {
         return writers != null && writers.isEmpty();
     }

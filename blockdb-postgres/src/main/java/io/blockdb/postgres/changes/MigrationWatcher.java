@@ -59,7 +59,10 @@ public final class MigrationWatcher {
     /** @param table null if it was dropped */
     private record Seen(@Nullable SourceTable table, SourceCatalog.Snapshot snapshot) {}
 
-    /** @param strict whether a gap is thrown. Otherwise it starts a doubt, and stays in {@link #gaps} and unrecorded */
+    /**
+     * @param strict whether a gap causes an exception. Otherwise it starts a doubt, and is listed in {@link #gaps} but
+     *     not recorded
+     */
     public MigrationWatcher(Source source, RowStore store, FollowProgress progress, boolean strict) {
         this.source = source;
         this.store = store;
@@ -67,7 +70,7 @@ public final class MigrationWatcher {
         this.strict = strict;
     }
 
-    /** The table of the ledger that gets the changes of one of PostgreSQL, or null. */
+    /** The ledger's table that gets the changes of the PostgreSQL table with this id, or null. */
     public @Nullable TableName nameOf(long oid) {
         return byOid.get(oid);
     }
@@ -167,7 +170,10 @@ public final class MigrationWatcher {
         }
     }
 
-    /** Its options may have been changed and changed back too. That concerns all tables, and not only those of this reading. */
+    /**
+     * The publication's options may also have been changed and changed back.
+     * That puts all tables in doubt, and not only those of this reading.
+     */
     private void recordNewOwner(Publication.Version publication) throws IOException {
         FollowState state = store.state();
         Map<TableName, TableState> doubted = new TreeMap<>();

@@ -132,8 +132,8 @@ final class SourceTransaction {
         Claim claim = context.claim();
         claims.name(claim);
         scope.add(claim);
-        // Release 0.4.0 kept only the last message of a part. So a resumed transaction repeats those of its earlier
-        // parts.
+        // Release 0.4.0 kept only the last message of a part.
+        // So a resumed transaction repeats those of its earlier parts.
         if (!context.fromTrigger()
                 && (changes >= resumed.changes() || claims.weight() < REPEATED_MESSAGES_WEIGHT_MAX)) {
             claims.keep(JsonText.normalize(context.text()));

@@ -151,8 +151,8 @@ public record FollowCheck(Source source, LedgerServer server, HashSecret secret,
             LedgerOverlay overlay = overlay(moment, position);
             MigrationWatcher watcher = new MigrationWatcher(source, overlay, progress, false);
             watcher.readAll();
-            // These definitions are from before the snapshot. If they still hold after the last chunk, they are the
-            // snapshot's.
+            // These definitions are from before the snapshot.
+            // If they still hold after the last chunk, the snapshot has them too.
             Map<TableName, SourceTable> tables = new TreeMap<>();
             for (TableName name : overlay.state().followed()) {
                 SourceTable table = watcher.found(name);

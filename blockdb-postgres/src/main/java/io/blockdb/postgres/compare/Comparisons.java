@@ -208,7 +208,7 @@ public final class Comparisons {
         } catch (TableRepair.HaltException halt) {
             FollowException e = halt.refusal;
             SourceTable table = watcher.found(name);
-            // What the catalog shows costs nothing to check again.
+            // A problem that the catalog shows is cheap to check again, so its pause is short.
             job.pause = new Interval(table != null && table.problem() != null ? Position.CATALOG_PERIOD : HALTED_PAUSE);
             job.halt = e;
             storeHalt(name, e.problem());

@@ -162,7 +162,7 @@ public final class TableRepair {
         return writer.state().table(name);
     }
 
-    /** Whether no new cause of doubt has made its work useless. */
+    /** Whether its work still counts. A new cause of doubt makes it useless. */
     boolean isCurrent() {
         return freshness.equals(watcher.freshness(name));
     }
@@ -187,8 +187,8 @@ public final class TableRepair {
         ChunkReader.Chunk ready = chunk;
         chunk = null;
         if (ready != null && !ready.last()) {
-            // PostgreSQL reads the next chunk while BlockDB takes this one. Writing does not use the source's
-            // connection.
+            // PostgreSQL reads the next chunk while BlockDB takes this one.
+            // Writing does not use the source's connection.
             reader.pass(ready);
             FutureTask<ChunkReader.@Nullable Chunk> next = reader.readInBackground(table, state().choice());
             apply(ready);

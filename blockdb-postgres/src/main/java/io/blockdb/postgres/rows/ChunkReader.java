@@ -144,8 +144,8 @@ public final class ChunkReader {
 
     private String declaration(SourceTable table) throws SQLException {
         SourceDefinition definition = table.definition();
-        // For each column: whether its values can be long, and for the key its base type and the schema of its
-        // operators.
+        // Asks for each column whether its values can be long.
+        // For the key, also asks for its base type and the schema of its operators.
         Map<String, List<String>> facts = new HashMap<>();
         for (List<String> row : source.sql().run("""
                 SELECT attname, (attstorage <> 'p' OR attlen < 0)::text,
@@ -181,9 +181,8 @@ public final class ChunkReader {
             // The > of an extension's type, such as citext, must be the one by which the index sorts.
             path.add(key.get(3).isEmpty() ? "pg_catalog" : key.get(3));
         }
-        // The division fails if the name has gone to another table. MOVE runs the query under the time-out, which the
-        // commit
-        // ignores. It then finds the pages in memory.
+        // The division fails if the name has gone to another table.
+        // The commit ignores the time-out, so MOVE runs the query first. The commit then finds the pages in memory.
         return """
                 BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; %1$s
                 SET LOCAL lock_timeout = %2$s; SET LOCAL statement_timeout = %3$s; SET LOCAL search_path = %4$s, pg_temp;

@@ -47,10 +47,14 @@ public final class LifecycleRunner {
 
     private volatile MemberState state = new MemberState.Searching("starting");
 
-    /** Raft address of a member that has asked this server to join. It is no event, because it must not wait for one. */
+    /**
+     * Raft address of a member that has asked this server to join.
+     * An invitation is no {@link Event}, because the caller must not wait for the present step.
+     */
     private volatile @Nullable String invitation;
 
-    // Only rounds use these. Until this member has served, the program that starts it shows the reasons.
+    // Only round() uses these.
+    // Until this member has served, its reasons to wait get the level DEBUG: the program that starts it shows them.
     private String leader = "";
     private Level reasons = Level.DEBUG;
 
@@ -182,7 +186,7 @@ public final class LifecycleRunner {
         }
     }
 
-    /** Has this server join the cluster of a member. */
+    /** Tells this server to join the cluster of a member. */
     public void invite(String raftAddress) throws IOException {
         if (shard == 0) {
             files.unmark(0, Marker.REPLACING); // Only an operator invites to shard 0, which overrules a removal.

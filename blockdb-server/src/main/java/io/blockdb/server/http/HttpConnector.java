@@ -27,9 +27,9 @@ final class HttpConnector extends ServerConnector {
     }
 
     /**
-     * Has the selector read a connection from now on. Whatever takes its bytes must never block.
+     * From now on, the selector's own thread reads this connection. So the code that gets its bytes must never block.
      *
-     * @return runs a task that does not block either, once the selector has read all connections that are ready
+     * @return an executor that runs tasks in that thread, after it has read all ready connections. No task may block
      */
     static Executor readInSelector(EndPoint connection) {
         if (connection instanceof EndPoint.Wrapper tls) {

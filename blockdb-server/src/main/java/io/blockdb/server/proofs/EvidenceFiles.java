@@ -174,7 +174,7 @@ public final class EvidenceFiles {
     }
 
     /**
-     * Has the parts written, and puts the page around them.
+     * Asks each shard for its part, and puts the page around the parts.
      *
      * @param only the shard of the only part, or -1 for all
      * @param calls takes the size limit of a part in bytes, and returns the call that writes the part

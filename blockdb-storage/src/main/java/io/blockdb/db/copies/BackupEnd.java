@@ -43,7 +43,7 @@ public record BackupEnd(String url, List<Shard> shards, CopyList copies) {
      * about this one.
      *
      * @param blocks how many the ledger has, counted after the backup was read
-     * @throws BackupRefusedException with the two ways on
+     * @throws BackupRefusedException with the two ways in which the operator can go on
      */
     public void requireNotAhead(int shard, long blocks, Frames frames) throws IOException {
         if (shard >= shards.size() || blocks == 0) {

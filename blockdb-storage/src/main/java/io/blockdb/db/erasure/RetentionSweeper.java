@@ -173,7 +173,7 @@ public final class RetentionSweeper {
         }
     }
 
-    /** Erases a part of what is due in the tables that do not rest. */
+    /** Erases a part of what is due, except in the tables whose sweep is pausing. */
     private StepResult round() throws IOException {
         if (!Objects.requireNonNull(replication).leads()) {
             return StepResult.STANDBY;
@@ -226,7 +226,7 @@ public final class RetentionSweeper {
 
     private @Nullable String reportedPause() {
         try {
-            // A reader, such as doctor, speaks for the server of the directory.
+            // A read-only process, such as doctor, reports what the server of the directory would do.
             return replication == null && !readOnly ? null : pause();
         } catch (IOException | IllegalStateException e) {
             LOG.debug("it is not known whether erasing is paused", e);

@@ -76,7 +76,7 @@ public final class SpaceReclaimer {
         }
     }
 
-    /** Makes what thins the blocks that come from another member. */
+    /** Creates the thinner for blocks that come from another member. */
     public CopyThinner copyThinner() {
         return new CopyThinner(state.ledger(), thinner, options);
     }
@@ -150,9 +150,8 @@ public final class SpaceReclaimer {
     private boolean reclaim(long number, long hint) throws IOException {
         boolean last = isLast(number);
         long size = thinner.storedSize(number);
-        // Backups share the files of segments without erasable values. A known number comes from erased values, also
-        // from
-        // copied ones whose erasures readers do not see yet.
+        // Backups share the files of segments without erasable values. A known number comes from erased values.
+        // That includes copied ones whose erasures readers do not see yet.
         long gain = thinner.thin(number, hint < ErasedSpace.UNKNOWN || hasErasures(number));
         if (gain > 0 && !isLarge(last, gain, size)) {
             rewrittenAt.put(last ? LAST : number, nanos());

@@ -126,8 +126,8 @@ final class ProtectionCarrier {
             carry(ledger, step);
         }
         for (ProtectionPlan.Step step : ProtectionPlan.of(ledger, toList, tables, names)) {
-            // Such a step erases no secret, because a repeated erasure has done that. So the password or token is dead
-            // anyway.
+            // Such a step erases no secret, because a repeated erasure has done that.
+            // So the password or token no longer works anyway.
             if (step.batch().stream().allMatch(Operation.RevokeToken.class::isInstance)) {
                 carry(ledger, step);
             } else {

@@ -136,7 +136,7 @@ record LedgerResource(
         List<LedgerKey> keys = proofs.keys(target);
         Map<String, KeyEnd> stolen = proofs.stolenKeys(target);
         if (!ContentNegotiation.prefersJson(ctx)) {
-            // A plain key has no end, so its reader would believe the thief.
+            // A plain key cannot say that it was stolen, so its reader would accept the thief's signatures.
             ctx.contentType(NOTE_TYPE)
                     .result(keys.stream()
                             .filter(key -> !stolen.containsKey(key.key().keyId()))

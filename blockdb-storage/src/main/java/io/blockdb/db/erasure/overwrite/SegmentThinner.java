@@ -18,8 +18,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Replaces a segment by a thin file, or a packed one by a shorter packed file, if that frees enough.
- * Others decide when. It drops only zeros, so it changes no
- * block and explains no missing value.
+ * The caller decides when. It drops only zeros, so it changes no block and explains no missing value.
  *
  * <p>A segment is replaced only after its successor is synced, because recovery writes the seal of the last segment again
  * in place.

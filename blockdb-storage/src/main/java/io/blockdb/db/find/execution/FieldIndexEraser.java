@@ -83,8 +83,8 @@ final class FieldIndexEraser {
             }
             value = stored.value();
         } catch (CorruptionException unreadable) {
-            // A crash has left the value half overwritten, or it is damaged. Its keys are unknown, but not its
-            // sequence.
+            // A crash has left the value half overwritten, or it is damaged.
+            // Its keys are unknown, but its sequence is known.
         }
         for (DeclaredIndex each : indexes) {
             mark(

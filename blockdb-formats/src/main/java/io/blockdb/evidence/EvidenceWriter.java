@@ -7,7 +7,6 @@ import io.blockdb.anchors.AnchorAcceptance;
 import io.blockdb.anchors.AnchoredCheckpoint;
 import io.blockdb.anchors.EndorsedNotes;
 import io.blockdb.base.Hash;
-import io.blockdb.base.TableName;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.LedgerKey;
 import io.blockdb.db.ProvedTables;
@@ -58,7 +57,6 @@ public final class EvidenceWriter {
 
     /** Version 2 adds erasures without their reasons. Older checkers refuse it, so a part has it only if it must. */
     private static final int VERSION_WITHOUT_REASONS = 2;
-
 
     /** No line of a revision is shorter. */
     static final int REVISION_BYTES_MIN = 600;
@@ -300,7 +298,9 @@ public final class EvidenceWriter {
         byte[] value = receipt.value();
         byte[] salt = receipt.salt();
         String text = value == null || value.length > TEXT_BYTES_MAX ? null : textOf(value);
-        long erasedBy = whole.value() == null ? state.newestSequence(SystemTables.ERASURES, erasureKey(receipt.sequence())) : -1;
+        long erasedBy = whole.value() == null
+                ? state.newestSequence(SystemTables.ERASURES, erasureKey(receipt.sequence()))
+                : -1;
         Receipt erasure = erasedBy < 0 ? null : db.receipt(erasedBy, head);
         authors.add(authorOf(receipt));
         if (erasure != null) {

@@ -238,7 +238,10 @@ public final class CompactionPicker {
 
     private static Compaction move(IndexVersion version, int level, List<SstableInfo> upper) {
         assert leavesNoOlderRevision(version, level, upper) : upper;
-        assert upper.stream().allMatch(file -> below(version, level, CompactionRange.of(file)).isEmpty()) : upper;
+        assert upper.stream()
+                        .allMatch(file ->
+                                below(version, level, CompactionRange.of(file)).isEmpty())
+                : upper;
         return new Compaction(level, upper, List.of(), List.of(), true);
     }
 

@@ -80,7 +80,8 @@ final class KeyLoadCommand extends BaseCommand {
         for (DatabaseProvider ledger : LedgerOption.each(database())) {
             plans.add(plan(ledger, saved, thefts));
         }
-        List<Plan> loads = plans.stream().filter(plan -> !plan.taken().isEmpty()).toList();
+        List<Plan> loads =
+                plans.stream().filter(plan -> !plan.taken().isEmpty()).toList();
         if (!loads.isEmpty()) {
             requireKnownMember(plans, saved);
         }

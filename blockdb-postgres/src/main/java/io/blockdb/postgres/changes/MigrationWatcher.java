@@ -220,8 +220,11 @@ public final class MigrationWatcher {
         if (!renamed && found.definition().equals(known.definition())) {
             return;
         }
-        Map<String, String> details = new HashMap<>(
-                Map.of("before", known.definition().toJson(), "after", found.definition().toJson()));
+        Map<String, String> details = new HashMap<>(Map.of(
+                "before",
+                known.definition().toJson(),
+                "after",
+                found.definition().toJson()));
         if (renamed) {
             details.put("renamed_to", JsonText.quote(found.name()));
             progress.note(
@@ -283,7 +286,8 @@ public final class MigrationWatcher {
         List<String> renamed =
                 known
                         .choice()
-                        .possiblyRenamedFromUndecided(present, known.definition().lastNumber(), logged)
+                        .possiblyRenamedFromUndecided(
+                                present, known.definition().lastNumber(), logged)
                         .stream()
                         .filter(column -> !(beforeDoubt.contains(column) && logged.contains(column.name())))
                         .map(SourceColumn::name)

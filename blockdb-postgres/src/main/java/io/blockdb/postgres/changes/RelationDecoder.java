@@ -10,8 +10,8 @@ import io.blockdb.postgres.rows.LogMessage;
 import io.blockdb.postgres.rows.RowFormat;
 import io.blockdb.postgres.rows.TypeConverters;
 import io.blockdb.postgres.source.Source;
-import io.blockdb.postgres.source.SourceTable;
 import io.blockdb.postgres.source.SourceDefinition;
+import io.blockdb.postgres.source.SourceTable;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -136,7 +136,9 @@ final class RelationDecoder {
             }
         }
         RowFormat format = target.format();
-        if (format != null && !target.state().definition().labels().isEmpty() && format.hasUnknownLabel(change.after())) {
+        if (format != null
+                && !target.state().definition().labels().isEmpty()
+                && format.hasUnknownLabel(change.after())) {
             // A label that was added, used and renamed between two readings looks like a new one in the definition.
             watcher.doubt(name, Doubt.Cause.MIGRATION);
         }
@@ -156,7 +158,9 @@ final class RelationDecoder {
         return doubt != null
                 && !Objects.requireNonNull(watcher.freshness(name)).isPastCut()
                 && (watcher.found(name) == null
-                        || !doubt.before().composites().equals(state.definition().composites()));
+                        || !doubt.before()
+                                .composites()
+                                .equals(state.definition().composites()));
     }
 
     private Target build(TableName name, LogMessage.Relation relation) throws IOException, SQLException {
@@ -199,7 +203,8 @@ final class RelationDecoder {
         List<String> names =
                 relation.columns().stream().map(RowFormat.Column::name).toList();
         Doubt doubt = state.doubt();
-        List<SourceDefinition> definitions = Stream.of(state.definition(), doubt == null ? state.definition() : doubt.before())
+        List<SourceDefinition> definitions = Stream.of(
+                        state.definition(), doubt == null ? state.definition() : doubt.before())
                 .filter(definition -> !definition.key().isEmpty())
                 .toList();
         // The log flags the key's columns without their order. Under FULL it flags all columns.
@@ -207,7 +212,8 @@ final class RelationDecoder {
                 names.stream().filter(relation.identity()::contains).toList();
         for (SourceDefinition definition : definitions) {
             if (flagged.containsAll(definition.key())
-                    && (relation.fullIdentity() || flagged.size() == definition.key().size())) {
+                    && (relation.fullIdentity()
+                            || flagged.size() == definition.key().size())) {
                 return definition.key();
             }
         }

@@ -162,7 +162,8 @@ record RowJudge(MigrationWatcher watcher, RowStore store, Supplier<Stream<RowKey
         TableState table = store.state().table(key.table());
         // Under a redefined key, even a record that exists may be that of another row.
         boolean suspect = !store.get(key, upcoming).exists()
-                || !table.definition().hasKeyOf(Objects.requireNonNull(table.doubt()).before());
+                || !table.definition()
+                        .hasKeyOf(Objects.requireNonNull(table.doubt()).before());
         return suspect && freshness.mayHideErasedRow(store, key.table());
     }
 }

@@ -27,8 +27,8 @@ import io.blockdb.postgres.source.Interval;
 import io.blockdb.postgres.source.Publication;
 import io.blockdb.postgres.source.Source;
 import io.blockdb.postgres.source.SourceCatalog;
-import io.blockdb.postgres.source.SourceTable;
 import io.blockdb.postgres.source.SourceDefinition;
+import io.blockdb.postgres.source.SourceTable;
 import io.blockdb.postgres.sql.SqlSession;
 import io.blockdb.service.Moment;
 import io.blockdb.text.UsageException;
@@ -196,7 +196,9 @@ public record FollowCheck(Source source, LedgerServer server, HashSecret secret,
 
     /** The check would send such keys to BlockDB, and print them. */
     private void requireShowableKey(TableName name, SourceDefinition definition, TableState known) {
-        if (known.choice().forRows(definition.numberedColumns(), definition.key(), secret).exposesKey()) {
+        if (known.choice()
+                .forRows(definition.numberedColumns(), definition.key(), secret)
+                .exposesKey()) {
             throw FollowException.refusal(
                     "the key " + definition.key() + " of " + name + " has a column that is left out",
                     "Check the other tables with --table");
@@ -219,7 +221,9 @@ public record FollowCheck(Source source, LedgerServer server, HashSecret secret,
                     .read(List.of(table.oid()))
                     .tables()
                     .get(table.oid());
-            if (now == null || !now.definition().equals(table.definition()) || !now.name().equals(table.name())) {
+            if (now == null
+                    || !now.definition().equals(table.definition())
+                    || !now.name().equals(table.name())) {
                 return false;
             } else if (chunk == null) {
                 if (patience.isDue()) {

@@ -170,7 +170,9 @@ public record ColumnChoice(
      */
     public List<SourceColumn> possiblyRenamedFromUndecided(
             List<SourceColumn> definition, int lastNumber, List<String> names) {
-        if (Collections.indexOfSubList(definition.stream().map(SourceColumn::name).toList(), names) == 0) {
+        if (Collections.indexOfSubList(
+                        definition.stream().map(SourceColumn::name).toList(), names)
+                == 0) {
             return List.of();
         }
         ColumnPositions positions = new ColumnPositions(settledNumbers, numbers(definition), lastNumber, names.size());
@@ -255,7 +257,11 @@ public record ColumnChoice(
      * @param names the columns of the rows
      */
     public ColumnFilter forLog(
-            List<SourceColumn> definition, int lastNumber, List<String> names, List<String> keyColumns, HashSecret secret) {
+            List<SourceColumn> definition,
+            int lastNumber,
+            List<String> names,
+            List<String> keyColumns,
+            HashSecret secret) {
         if (isAll()) {
             return ColumnFilter.NONE;
         }

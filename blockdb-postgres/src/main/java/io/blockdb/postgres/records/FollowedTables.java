@@ -60,7 +60,8 @@ public final class FollowedTables {
         for (RowStore.Row row = records.next(); row != null; row = records.next()) {
             byte[] json = row.stored().value();
             // An application's table may have such a name too.
-            if (json != null && JsonText.fields(json).keySet().containsAll(List.of(TableState.DEFINITION_FIELD, "choice"))) {
+            if (json != null
+                    && JsonText.fields(json).keySet().containsAll(List.of(TableState.DEFINITION_FIELD, "choice"))) {
                 choices.put(
                         TableName.of(row.key().text().substring(Position.TABLE_PREFIX.length())),
                         TableState.parse(ResponseFields.parse(json)).onlyChoice());

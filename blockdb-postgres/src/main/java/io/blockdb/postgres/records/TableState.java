@@ -7,8 +7,8 @@ import io.blockdb.postgres.columns.ColumnChoice;
 import io.blockdb.postgres.columns.SourceColumn;
 import io.blockdb.postgres.source.FollowException;
 import io.blockdb.postgres.source.JsonText;
-import io.blockdb.postgres.source.SourceTable;
 import io.blockdb.postgres.source.SourceDefinition;
+import io.blockdb.postgres.source.SourceTable;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -146,7 +146,15 @@ public record TableState(
 
     public TableState ended(Status end) {
         return new TableState(
-                events, oids, names, end, membership, definition, choice, awaitsRestored && end != Status.REMOVED, null);
+                events,
+                oids,
+                names,
+                end,
+                membership,
+                definition,
+                choice,
+                awaitsRestored && end != Status.REMOVED,
+                null);
     }
 
     /**
@@ -217,13 +225,14 @@ public record TableState(
 
     /** Names the columns that wait for an operator, and the options for both answers. Null if none waits. */
     public @Nullable String openDecision() {
-        List<SourceColumn> waiting =
-                definition.numberedColumns().stream().filter(choice::isUndecided).toList();
+        List<SourceColumn> waiting = definition.numberedColumns().stream()
+                .filter(choice::isUndecided)
+                .toList();
         if (status != Status.FOLLOWED || waiting.isEmpty()) {
             return null;
         }
-        Stream<SourceColumn> all =
-                definition.numberedColumns().stream().filter(column -> !choice.hides(column) || waiting.contains(column));
+        Stream<SourceColumn> all = definition.numberedColumns().stream()
+                .filter(column -> !choice.hides(column) || waiting.contains(column));
         return "the new columns " + waiting.stream().map(SourceColumn::name).toList() + " of " + sourceName()
                 + " may hold secrets, and are left out until you choose. Start the follower with --exclude "
                 + asOption(waiting.stream()) + " to keep them out, or with --columns " + asOption(all)
@@ -271,7 +280,8 @@ public record TableState(
         }
         ColumnBinding binding = binding(table);
         boolean listed = !choice.listed().names().isEmpty();
-        String problem = binding.doubtAboutNames(definition.key(), table.definition().key());
+        String problem =
+                binding.doubtAboutNames(definition.key(), table.definition().key());
         if (problem != null) {
             return FollowException.refusal(
                     problem,
@@ -292,7 +302,8 @@ public record TableState(
     }
 
     private ColumnBinding binding(SourceTable table) {
-        return new ColumnBinding(choice, definition.numberedColumns(), table.definition().numberedColumns());
+        return new ColumnBinding(
+                choice, definition.numberedColumns(), table.definition().numberedColumns());
     }
 
     public byte[] toJson() {

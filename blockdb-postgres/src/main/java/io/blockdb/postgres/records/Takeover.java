@@ -6,8 +6,8 @@ import io.blockdb.postgres.columns.ColumnChoice;
 import io.blockdb.postgres.source.Publication;
 import io.blockdb.postgres.source.Source;
 import io.blockdb.postgres.source.SourceCatalog;
-import io.blockdb.postgres.source.SourceTable;
 import io.blockdb.postgres.source.SourceDefinition;
+import io.blockdb.postgres.source.SourceTable;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.util.List;
@@ -79,7 +79,8 @@ public final class Takeover {
             List<SourceDefinition.Column> columns = IntStream.range(0, Math.min(key.size(), types.length))
                     .mapToObj(i -> new SourceDefinition.Column(0, key.get(i), Long.parseLong(types[i])))
                     .toList();
-            SourceDefinition definition = new SourceDefinition(columns, 0, key, table.text("fingerprint"), List.of(), "");
+            SourceDefinition definition =
+                    new SourceDefinition(columns, 0, key, table.text("fingerprint"), List.of(), "");
             String status = table.text("status");
             Doubt.Cause cause = switch (status) {
                 case "followed", "removed" -> null;

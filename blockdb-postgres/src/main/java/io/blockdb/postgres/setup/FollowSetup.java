@@ -76,7 +76,8 @@ public record FollowSetup(Source source, LedgerWriter writer, TableAdmission adm
         Set<String> gaps = new LinkedHashSet<>(lost == null ? List.of() : List.of(lost));
         if (restarting && position.lsn() != 0 && lost == null) {
             SourceCatalog.Reading reading = new SourceCatalog(source).read(state.oids(state.followed()));
-            gaps.addAll(MigrationWatcher.findGaps(state, state.followed(), reading).values());
+            gaps.addAll(
+                    MigrationWatcher.findGaps(state, state.followed(), reading).values());
         }
         if (restarting) {
             state = republish(state, gaps.isEmpty() ? Doubt.Cause.REPAIR : Doubt.Cause.GAP, position);
@@ -159,7 +160,8 @@ public record FollowSetup(Source source, LedgerWriter writer, TableAdmission adm
         Map<TableName, TableState> corrected = new TreeMap<>();
         for (TableName name : state.select(table -> table.doubt() == null)) {
             TableState table = state.table(name);
-            corrected.put(name, table.with(table.choice().upTo(table.definition().lastNumber())));
+            corrected.put(
+                    name, table.with(table.choice().upTo(table.definition().lastNumber())));
         }
         return state.with(corrected);
     }
@@ -211,7 +213,9 @@ public record FollowSetup(Source source, LedgerWriter writer, TableAdmission adm
             TableState table = state.table(name);
             SourceTable found = tables.get(table.oid());
             if (found != null
-                    && (rewound || found.definition().lastNumber() < table.definition().lastNumber())) {
+                    && (rewound
+                            || found.definition().lastNumber()
+                                    < table.definition().lastNumber())) {
                 rebound.put(name, restore(table, found));
             }
         }

@@ -10,8 +10,8 @@ import io.blockdb.postgres.records.TableState;
 import io.blockdb.postgres.source.FollowException;
 import io.blockdb.postgres.source.Source;
 import io.blockdb.postgres.source.SourceCatalog;
-import io.blockdb.postgres.source.SourceTable;
 import io.blockdb.postgres.source.SourceDefinition;
+import io.blockdb.postgres.source.SourceTable;
 import io.blockdb.text.TableNames;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
@@ -174,7 +174,8 @@ public record SchemaTables(Source source) {
                         name + " looks like a copy of " + originals.get(0) + ", whose columns "
                                 + hidden(
                                         state.table(originals.get(0)).choice(),
-                                        state.table(originals.get(0)).definition()) + " are left out",
+                                        state.table(originals.get(0)).definition())
+                                + " are left out",
                         cure);
     }
 

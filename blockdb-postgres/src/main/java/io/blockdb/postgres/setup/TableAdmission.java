@@ -21,8 +21,8 @@ import io.blockdb.postgres.source.Interval;
 import io.blockdb.postgres.source.Publication;
 import io.blockdb.postgres.source.Source;
 import io.blockdb.postgres.source.SourceCatalog;
-import io.blockdb.postgres.source.SourceTable;
 import io.blockdb.postgres.source.SourceDefinition;
+import io.blockdb.postgres.source.SourceTable;
 import io.blockdb.postgres.sql.SqlSession;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
@@ -305,8 +305,9 @@ public final class TableAdmission {
      */
     private static List<SourceColumn> columnsWithSuccessor(SourceDefinition definition, @Nullable SourceTable holder) {
         List<SourceColumn> columns = new ArrayList<>(definition.numberedColumns());
-        for (SourceDefinition.Column column :
-                holder == null ? List.<SourceDefinition.Column>of() : holder.definition().columns()) {
+        for (SourceDefinition.Column column : holder == null
+                ? List.<SourceDefinition.Column>of()
+                : holder.definition().columns()) {
             if (definition.columns().stream().noneMatch(own -> own.name().equals(column.name()))) {
                 columns.add(new SourceColumn(SourceColumn.NO_NUMBER, column.name()));
             }
@@ -315,7 +316,11 @@ public final class TableAdmission {
     }
 
     private ColumnChoice choose(
-            TableName given, ColumnChoice stored, List<SourceColumn> columns, SourceDefinition definition, boolean copied) {
+            TableName given,
+            ColumnChoice stored,
+            List<SourceColumn> columns,
+            SourceDefinition definition,
+            boolean copied) {
         return selection.chosen().contains(given)
                 ? selection.choose(given, stored, columns, definition.key(), copied)
                 : stored;

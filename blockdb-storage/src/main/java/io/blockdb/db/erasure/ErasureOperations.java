@@ -260,7 +260,8 @@ public final class ErasureOperations {
                     block.header().timestamp(),
                     pending);
         } catch (IllegalArgumentException e) {
-            throw new CorruptionException(SystemTables.ERASURES.toString(), 0, 0, "entry " + sequence + " does not parse", e);
+            throw new CorruptionException(
+                    SystemTables.ERASURES.toString(), 0, 0, "entry " + sequence + " does not parse", e);
         }
     }
 

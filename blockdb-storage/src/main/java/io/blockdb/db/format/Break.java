@@ -118,7 +118,8 @@ public record Break(Kind kind, long blocks, long since, long at, String subject,
                     fields.getOrDefault("root", ""),
                     author);
         } catch (IllegalArgumentException e) {
-            throw new CorruptionException(SystemTables.BREAKS.toString(), 0, 0, "a break does not parse: " + e.getMessage(), e);
+            throw new CorruptionException(
+                    SystemTables.BREAKS.toString(), 0, 0, "a break does not parse: " + e.getMessage(), e);
         }
     }
 

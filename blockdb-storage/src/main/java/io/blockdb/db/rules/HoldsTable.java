@@ -74,7 +74,8 @@ public final class HoldsTable extends SystemTable {
                     fields.getOrDefault("reason", ""),
                     ACTIVE.equals(state));
         } catch (IllegalArgumentException e) {
-            throw new CorruptionException(SystemTables.HOLDS.toString(), 0, 0, "a hold does not parse: " + e.getMessage(), e);
+            throw new CorruptionException(
+                    SystemTables.HOLDS.toString(), 0, 0, "a hold does not parse: " + e.getMessage(), e);
         }
     }
 

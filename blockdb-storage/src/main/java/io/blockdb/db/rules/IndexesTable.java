@@ -62,7 +62,8 @@ public final class IndexesTable extends SystemTable {
                     "true".equals(fields.get("unique")),
                     ACTIVE.equals(state));
         } catch (IllegalArgumentException e) {
-            throw new CorruptionException(SystemTables.INDEXES.toString(), 0, 0, "entry of an index does not parse: " + e.getMessage(), e);
+            throw new CorruptionException(
+                    SystemTables.INDEXES.toString(), 0, 0, "entry of an index does not parse: " + e.getMessage(), e);
         }
     }
 

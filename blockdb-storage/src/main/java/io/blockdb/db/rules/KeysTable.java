@@ -41,7 +41,8 @@ public final class KeysTable extends SystemTable {
         Map<String, String> fields = SystemTables.parse(value);
         String state = fields.get("state");
         if (!ACTIVE.equals(state) && !RETIRED.equals(state)) {
-            throw new CorruptionException(SystemTables.KEYS.toString(), 0, 0, "state: expected active or retired, found " + state);
+            throw new CorruptionException(
+                    SystemTables.KEYS.toString(), 0, 0, "state: expected active or retired, found " + state);
         }
         try {
             return new Entry(
@@ -49,7 +50,8 @@ public final class KeysTable extends SystemTable {
                     String.valueOf(fields.get("node")),
                     ACTIVE.equals(state));
         } catch (MalformedException e) {
-            throw new CorruptionException(SystemTables.KEYS.toString(), 0, 0, "entry of a key does not parse: " + e.getMessage(), e);
+            throw new CorruptionException(
+                    SystemTables.KEYS.toString(), 0, 0, "entry of a key does not parse: " + e.getMessage(), e);
         }
     }
 

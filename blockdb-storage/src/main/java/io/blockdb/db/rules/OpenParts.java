@@ -79,7 +79,8 @@ public final class OpenParts {
     public OpenPart prepared(long sequence) throws IOException {
         IndexHit hit = index.get(SystemTables.PARTS, PartsTable.key(sequence), Long.MAX_VALUE);
         if (hit == null) {
-            throw new CorruptionException(SystemTables.PARTS.toString(), 0, 0, "no part was prepared at sequence " + sequence);
+            throw new CorruptionException(
+                    SystemTables.PARTS.toString(), 0, 0, "no part was prepared at sequence " + sequence);
         }
         return PartsTable.parseHead(IndexValue.decode(hit).read(ledger), sequence);
     }

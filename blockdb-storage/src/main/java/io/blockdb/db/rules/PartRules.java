@@ -303,7 +303,8 @@ final class PartRules {
     private DecisionView.CurrentEntry intention(long sequence) throws IOException {
         DecisionView.CurrentEntry intention = view.current(SystemTables.PARTS, PartsTable.key(sequence));
         if (intention == null) {
-            throw new CorruptionException(SystemTables.PARTS.toString(), 0, 0, "the intention with sequence " + sequence + " is missing");
+            throw new CorruptionException(
+                    SystemTables.PARTS.toString(), 0, 0, "the intention with sequence " + sequence + " is missing");
         }
         return intention;
     }

@@ -198,7 +198,8 @@ public final class PrincipalsTable extends SystemTable {
     }
 
     static CorruptionException malformed(Exception cause) {
-        return new CorruptionException(SystemTables.PRINCIPALS.toString(), 0, 0, "an entry does not parse: " + cause.getMessage(), cause);
+        return new CorruptionException(
+                SystemTables.PRINCIPALS.toString(), 0, 0, "an entry does not parse: " + cause.getMessage(), cause);
     }
 
     /** @throws CorruptionException if an entry cannot be parsed */

@@ -41,7 +41,8 @@ public final class RetentionTable extends SystemTable {
                     Duration.ofSeconds(Long.parseLong(String.valueOf(fields.get("keep")))),
                     Duration.ofSeconds(Long.parseLong(String.valueOf(fields.get("erase_after")))));
         } catch (IllegalArgumentException e) {
-            throw new CorruptionException(SystemTables.RETENTION.toString(), 0, 0, "a rule does not parse: " + e.getMessage(), e);
+            throw new CorruptionException(
+                    SystemTables.RETENTION.toString(), 0, 0, "a rule does not parse: " + e.getMessage(), e);
         }
     }
 

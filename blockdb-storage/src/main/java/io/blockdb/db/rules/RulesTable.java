@@ -52,7 +52,8 @@ public final class RulesTable extends SystemTable {
     public static boolean allowsImplicit(byte @Nullable [] value) throws CorruptionException {
         String allowed = value == null ? "true" : SystemTables.parse(value).get("allowed");
         if (!"true".equals(allowed) && !"false".equals(allowed)) {
-            throw new CorruptionException(SystemTables.RULES.toString(), 0, 0, "_implicit: expected true or false, found " + allowed);
+            throw new CorruptionException(
+                    SystemTables.RULES.toString(), 0, 0, "_implicit: expected true or false, found " + allowed);
         }
         return "true".equals(allowed);
     }

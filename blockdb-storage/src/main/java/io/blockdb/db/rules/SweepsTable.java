@@ -30,7 +30,8 @@ public final class SweepsTable extends SystemTable {
                     Long.parseLong(String.valueOf(fields.get("held"))),
                     Long.parseLong(String.valueOf(fields.get("seen"))));
         } catch (NumberFormatException e) {
-            throw new CorruptionException(SystemTables.SWEEPS.toString(), 0, 0, "an entry does not parse: " + e.getMessage(), e);
+            throw new CorruptionException(
+                    SystemTables.SWEEPS.toString(), 0, 0, "an entry does not parse: " + e.getMessage(), e);
         }
     }
 

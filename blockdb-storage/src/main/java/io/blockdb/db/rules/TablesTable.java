@@ -33,7 +33,8 @@ public final class TablesTable extends SystemTable {
                     "true".equals(fields.get("erasable")),
                     true);
         } catch (IllegalArgumentException e) {
-            throw new CorruptionException(SystemTables.TABLES.toString(), 0, 0, "entry of a table does not parse: " + e.getMessage(), e);
+            throw new CorruptionException(
+                    SystemTables.TABLES.toString(), 0, 0, "entry of a table does not parse: " + e.getMessage(), e);
         }
     }
 

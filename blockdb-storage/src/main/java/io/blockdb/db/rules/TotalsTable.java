@@ -32,7 +32,8 @@ public final class TotalsTable extends SystemTable {
         try {
             return TableName.of(Totals.tableIn(key));
         } catch (IllegalArgumentException e) {
-            throw new CorruptionException(SystemTables.TOTALS.toString(), 0, 0, "a key has no table's name: " + e.getMessage(), e);
+            throw new CorruptionException(
+                    SystemTables.TOTALS.toString(), 0, 0, "a key has no table's name: " + e.getMessage(), e);
         }
     }
 

@@ -44,7 +44,10 @@ public final class TransactionsTable extends SystemTable {
         String outcome = fields.get("outcome");
         if (!COMMITTED.equals(outcome) && !DONE.equals(outcome) && !ABORTED.equals(outcome)) {
             throw new CorruptionException(
-                    SystemTables.TRANSACTIONS.toString(), 0, 0, "outcome: expected committed, done or aborted, found " + outcome);
+                    SystemTables.TRANSACTIONS.toString(),
+                    0,
+                    0,
+                    "outcome: expected committed, done or aborted, found " + outcome);
         }
         return new Entry(!ABORTED.equals(outcome), fields.getOrDefault("reason", ""));
     }

@@ -158,7 +158,10 @@ final class LedgerKeys {
         LedgerKey known = keys.get(entry.keyId());
         if (!key.keyId().equals(entry.keyId()) || retires != (known != null)) {
             throw new CorruptionException(
-                    SystemTables.KEYS.toString(), 0, 0, "entry " + entry.sequence() + " does not belong to key " + entry.keyId());
+                    SystemTables.KEYS.toString(),
+                    0,
+                    0,
+                    "entry " + entry.sequence() + " does not belong to key " + entry.keyId());
         }
         keys.put(
                 entry.keyId(),

@@ -104,8 +104,9 @@ public final class TableAdmission {
                         .toList())
                 .withOptions(selection.options());
         Map<TableName, Boolean> named = selection.named();
-        Map<TableName, SourceTable> found = lookUp(Stream.concat(named.keySet().stream(), selection.chosen().stream())
-                .toList());
+        Map<TableName, SourceTable> found =
+                catalog.readNamed(Stream.concat(named.keySet().stream(), selection.chosen().stream())
+                        .toList());
         Map<TableName, Boolean> events = new TreeMap<>();
         state.followed().forEach(name -> events.put(name, state.table(name).events()));
         Map<TableName, Candidate> candidates = new TreeMap<>();
@@ -174,21 +175,6 @@ public final class TableAdmission {
             requireDisjoint(chosen, candidates.values());
         }
         return admit(chosen, candidates, events);
-    }
-
-    /** The tables of PostgreSQL that have these names now. A name that no table has is missing. */
-    private Map<TableName, SourceTable> lookUp(List<TableName> names) throws IOException, SQLException {
-        Map<String, Long> oids =
-                catalog.resolve(names.stream().map(TableName::toString).toList());
-        Map<Long, SourceTable> tables = catalog.read(oids.values()).tables();
-        Map<TableName, SourceTable> found = new TreeMap<>();
-        for (TableName name : names) {
-            SourceTable table = tables.get(oids.getOrDefault(name.toString(), 0L));
-            if (table != null) {
-                found.put(name, table);
-            }
-        }
-        return found;
     }
 
     /**

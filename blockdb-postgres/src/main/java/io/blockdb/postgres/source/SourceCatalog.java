@@ -159,6 +159,20 @@ public record SourceCatalog(Source source) {
         return oids;
     }
 
+    /** The tables that have these names now. A name that no table has is missing. */
+    public Map<TableName, SourceTable> readNamed(List<TableName> names) throws IOException, SQLException {
+        Map<String, Long> oids = resolve(names.stream().map(TableName::toString).toList());
+        Map<Long, SourceTable> tables = read(oids.values()).tables();
+        Map<TableName, SourceTable> found = new HashMap<>();
+        for (TableName name : names) {
+            SourceTable table = tables.get(oids.getOrDefault(name.toString(), 0L));
+            if (table != null) {
+                found.put(name, table);
+            }
+        }
+        return found;
+    }
+
     public Reading read(Collection<Long> oids) throws SQLException, IOException {
         String ids = oids.stream().map(String::valueOf).collect(Collectors.joining(",", "{", "}"));
         ResponseFields all = ResponseFields.parse(

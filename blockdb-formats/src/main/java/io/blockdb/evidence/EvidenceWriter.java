@@ -7,12 +7,12 @@ import io.blockdb.anchors.AnchorAcceptance;
 import io.blockdb.anchors.AnchoredCheckpoint;
 import io.blockdb.anchors.EndorsedNotes;
 import io.blockdb.base.Hash;
-import io.blockdb.base.TableName;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.LedgerKey;
 import io.blockdb.db.ProvedTables;
 import io.blockdb.db.ReadOnlyException;
 import io.blockdb.db.Snapshot;
+import io.blockdb.db.format.SystemTables;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.EntryLeaf;
 import io.blockdb.proof.GrowthProof;
@@ -57,8 +57,6 @@ public final class EvidenceWriter {
 
     /** Version 2 adds erasures without their reasons. Older checkers refuse it, so a part has it only if it must. */
     private static final int VERSION_WITHOUT_REASONS = 2;
-
-    static final TableName ERASURES = TableName.of("_erasures");
 
     /** No line of a revision is shorter. */
     static final int REVISION_BYTES_MIN = 600;
@@ -122,7 +120,7 @@ public final class EvidenceWriter {
         List<Long> sequences = sequences(state);
         boolean hidesReasons = false;
         for (long sequence : rights.audits() ? List.<Long>of() : sequences) {
-            hidesReasons |= state.newestSequence(ERASURES, erasureKey(sequence)) >= 0;
+            hidesReasons |= state.newestSequence(SystemTables.ERASURES, erasureKey(sequence)) >= 0;
         }
         beginning(hidesReasons ? VERSION_WITHOUT_REASONS : 1, head, page, made, this::writeSelection);
         revisions(sequences, head);
@@ -195,7 +193,8 @@ public final class EvidenceWriter {
     }
 
     /**
-     * Has the table's root written and confirmed for some blocks. Any proof does that, and each shard proves a prefix.
+     * Makes sure that the table's root for some blocks is written and confirmed.
+     * Any proof does that, and each shard proves a prefix.
      *
      * @return null if the root is missing, and the ledger takes none, as in a backup copy
      */
@@ -299,7 +298,9 @@ public final class EvidenceWriter {
         byte[] value = receipt.value();
         byte[] salt = receipt.salt();
         String text = value == null || value.length > TEXT_BYTES_MAX ? null : textOf(value);
-        long erasedBy = whole.value() == null ? state.newestSequence(ERASURES, erasureKey(receipt.sequence())) : -1;
+        long erasedBy = whole.value() == null
+                ? state.newestSequence(SystemTables.ERASURES, erasureKey(receipt.sequence()))
+                : -1;
         Receipt erasure = erasedBy < 0 ? null : db.receipt(erasedBy, head);
         authors.add(authorOf(receipt));
         if (erasure != null) {

@@ -36,7 +36,7 @@ public record SourceCatalog(Source source) {
     public static final int GENERATED_COLUMNS_VERSION = 18;
 
     /**
-     * One statement, so that the stamps and the snapshot belong together. A row's xmin shows also a change that was undone.
+     * One statement, so that the definitions and the snapshot belong together. A row's xmin shows also a change that was undone.
      *
      * <p>It runs before most groups of changes, and must take time in proportion to the tables that it is asked for. Each
      * OFFSET 0 keeps a lookup in an index from becoming a join with a whole catalog. The subquery around the ids hides their
@@ -159,6 +159,20 @@ public record SourceCatalog(Source source) {
         return oids;
     }
 
+    /** The tables that have these names now. A name that no table has is missing. */
+    public Map<TableName, SourceTable> readNamed(List<TableName> names) throws IOException, SQLException {
+        Map<String, Long> oids = resolve(names.stream().map(TableName::toString).toList());
+        Map<Long, SourceTable> tables = read(oids.values()).tables();
+        Map<TableName, SourceTable> found = new HashMap<>();
+        for (TableName name : names) {
+            SourceTable table = tables.get(oids.getOrDefault(name.toString(), 0L));
+            if (table != null) {
+                found.put(name, table);
+            }
+        }
+        return found;
+    }
+
     public Reading read(Collection<Long> oids) throws SQLException, IOException {
         String ids = oids.stream().map(String::valueOf).collect(Collectors.joining(",", "{", "}"));
         ResponseFields all = ResponseFields.parse(
@@ -178,12 +192,12 @@ public record SourceCatalog(Source source) {
     private SourceTable parse(ResponseFields table, String user) throws IOException {
         List<ResponseFields> members = objects(table, "members");
         ResponseFields root = members.get(0);
-        List<Stamp.Column> columns = new ArrayList<>();
+        List<SourceDefinition.Column> columns = new ArrayList<>();
         List<String> omitted = new ArrayList<>();
         for (ResponseFields column : objects(table, "columns")) {
             String generated = column.text("generated");
             if (generated.isEmpty() || (generated.equals("s") && source.version() >= GENERATED_COLUMNS_VERSION)) {
-                columns.add(Stamp.parseColumn(column));
+                columns.add(SourceDefinition.parseColumn(column));
             } else {
                 omitted.add(column.text("name"));
             }
@@ -202,7 +216,7 @@ public record SourceCatalog(Source source) {
         List<String> key = root.items("key", String.class);
         ResponseFields types = table.object("types");
         List<String> attributes = types.items("attributes", String.class);
-        Stamp stamp = new Stamp(
+        SourceDefinition definition = new SourceDefinition(
                 columns,
                 (int) table.number("last_number"),
                 Collections.disjoint(key, omitted) ? key : List.of(),
@@ -221,7 +235,7 @@ public record SourceCatalog(Source source) {
                 root.isTrue("primary"),
                 table.number("membership", 0),
                 estimate,
-                stamp,
+                definition,
                 findProblem(table, members, omitted, user));
     }
 

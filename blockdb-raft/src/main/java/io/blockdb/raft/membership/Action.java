@@ -5,8 +5,13 @@ import io.blockdb.raft.log.AppliedPoint;
 import io.blockdb.raft.membership.RaftDirectory.Marker;
 import org.apache.ratis.protocol.RaftGroupId;
 
-/** What {@link Lifecycle} has the {@link LifecycleRunner} do. The process may crash after each. */
+/** A step that {@link Lifecycle} asks for, and {@link LifecycleRunner} carries out. The process may crash after each. */
 sealed interface Action {
+    /** Whether its result is the next event. */
+    default boolean hasResult() {
+        return this instanceof Request || this instanceof Copy;
+    }
+
     record Mark(Marker marker) implements Action {}
 
     record Unmark(Marker marker) implements Action {}

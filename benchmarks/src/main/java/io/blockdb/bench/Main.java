@@ -11,6 +11,7 @@ import io.blockdb.bench.proofs.ProofsPart;
 import io.blockdb.bench.report.Report;
 import io.blockdb.bench.run.Child;
 import io.blockdb.bench.servers.ClusterPart;
+import io.blockdb.bench.servers.ForwardingPart;
 import io.blockdb.bench.servers.LongClusterPart;
 import io.blockdb.bench.servers.ServerPart;
 import io.blockdb.bench.servers.VerifiedPart;
@@ -30,6 +31,7 @@ import picocli.CommandLine.Command;
             DiskPart.class,
             ServerPart.class,
             ClusterPart.class,
+            ForwardingPart.class,
             ProofsPart.class,
             VerifiedPart.class,
             LongEnginePart.class,

@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
 import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
@@ -29,10 +30,11 @@ public final class FixedRate {
     private final LongConsumer sleep;
     private final Semaphore room = new Semaphore(OPEN_MAX);
     private final Timeline timeline = new Timeline();
+    private long sent;
     private long failed;
 
     /** What a run has measured. */
-    public record Result(Map<Figure, Double> figures, List<Timeline.Point> points) {}
+    public record Result(long requests, Map<Figure, Double> figures, List<Timeline.Point> points) {}
 
     public FixedRate() {
         this(System::nanoTime, LockSupport::parkNanos);
@@ -50,10 +52,16 @@ public final class FixedRate {
      */
     public Result run(int perSecond, double seconds, LongFunction<CompletableFuture<?>> request)
             throws InterruptedException {
+        return run(perSecond, seconds, () -> false, request);
+    }
+
+    /** As {@link #run(int, double, LongFunction)}, but goes on after that time while a condition holds. */
+    public Result run(int perSecond, double seconds, BooleanSupplier goesOn, LongFunction<CompletableFuture<?>> request)
+            throws InterruptedException {
         long start = clock.getAsLong();
         LongSupplier now = () -> clock.getAsLong() - start;
-        for (long i = 0; i < perSecond * seconds; i++) {
-            long due = i * 1_000_000_000 / perSecond;
+        for (; sent < perSecond * seconds || goesOn.getAsBoolean(); sent++) {
+            long due = sent * 1_000_000_000 / perSecond;
             for (long early; (early = due - now.getAsLong()) > 0; ) {
                 sleep.accept(early);
             }
@@ -64,7 +72,7 @@ public final class FixedRate {
         room.acquire(OPEN_MAX);
         Map<Figure, Double> figures = timeline.figures();
         figures.put(Figure.FAILED, (double) failed);
-        return new Result(figures, timeline.points());
+        return new Result(sent, figures, timeline.points());
     }
 
     private synchronized void end(long due, long ended, @Nullable Throwable failure) {

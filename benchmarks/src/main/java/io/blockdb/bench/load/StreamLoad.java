@@ -68,6 +68,7 @@ public final class StreamLoad extends ClientCall.Listener<byte[]> {
         return Grpc.newChannelBuilderForAddress(server.getAddress().getHostAddress(), server.getPort(), credentials)
                 .proxyDetector(address -> null)
                 .directExecutor()
+                .disableRetry()
                 .build();
     }
 

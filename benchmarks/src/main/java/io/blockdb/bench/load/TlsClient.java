@@ -3,6 +3,7 @@ package io.blockdb.bench.load;
 import io.grpc.CallOptions;
 import io.grpc.ChannelCredentials;
 import io.grpc.ClientCall;
+import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -21,14 +22,19 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Puts new keys into BlockDB or etcd with grpc-java, over TLS and with a token. Each call goes to the next member.
+ * Puts new keys into BlockDB or etcd with grpc-java, over TLS and with a token. Each call goes to the next member, as behind
+ * a load balancer. No call is repeated.
  *
- * <p>Threading: one thread.
+ * <p>Threading: one thread puts. Another one may leave out a member meanwhile, and take it back.
  */
 public final class TlsClient implements AutoCloseable {
+    /** A multiple of the number of members. */
     private static final int CONNECTIONS = 15;
+
     private static final long START_NANOS = 120_000_000_000L;
     private static final long PAUSE_MILLIS = 200;
+    private static final long CONNECT_PAUSE_MILLIS = 10;
+    private static final int NOBODY = -1;
     private static final Metadata.Key<String> AUTHORIZATION =
             Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
 
@@ -36,11 +42,15 @@ public final class TlsClient implements AutoCloseable {
     private final Entries entries = Entries.fresh(0);
     private final String putMethod;
     private final RequestTemplate put;
-    private String authorization = "";
+    private final int members;
+    private volatile String authorization = "";
+    private volatile int leftOut = NOBODY;
+    private String etcdPassword = "";
     private int calls;
 
     /** @param authority the PEM file of the authority that has issued the members' certificates */
     public TlsClient(List<InetSocketAddress> members, Protocol protocol, Path authority) throws IOException {
+        this.members = members.size();
         this.putMethod = protocol == Protocol.ETCD ? "etcdserverpb.KV/Put" : "blockdb.v1.BlockDbService/Put";
         this.put = protocol == Protocol.ETCD ? GrpcExchange.put() : GrpcExchange.operation();
         ChannelCredentials tls = TlsChannelCredentials.newBuilder()
@@ -54,12 +64,16 @@ public final class TlsClient implements AutoCloseable {
     /** Switches on the authentication of a new etcd, and returns a token of its admin. */
     public String enableEtcdAuthentication() throws IOException, InterruptedException {
         awaitServing();
-        String password = UUID.randomUUID().toString();
-        callEtcdAuth("UserAdd", "root", password);
+        etcdPassword = UUID.randomUUID().toString();
+        callEtcdAuth("UserAdd", "root", etcdPassword);
         callEtcdAuth("RoleAdd", "root");
         callEtcdAuth("UserGrantRole", "root", "root");
         callEtcdAuth("AuthEnable");
-        byte[] answer = callEtcdAuth("Authenticate", "root", password);
+        return logInToEtcd();
+    }
+
+    private String logInToEtcd() {
+        byte[] answer = callEtcdAuth("Authenticate", "root", etcdPassword);
         // The answer has a header and then the token. Each begins with a byte for its tag and one for its length.
         int token = 2 + answer[1] + 2;
         return new String(answer, token, answer[token - 1], StandardCharsets.US_ASCII);
@@ -71,7 +85,10 @@ public final class TlsClient implements AutoCloseable {
         for (int i = 0; i < fields.length; i++) {
             request.bytes((i + 1) << 3 | 2, fields[i].length()).text(fields[i]);
         }
-        return call("etcdserverpb.Auth/" + method, request, START_NANOS).join();
+        byte[] message = new byte[request.length()];
+        request.write(ByteBuffer.wrap(message), Entries.fresh(0));
+        return call(channels.get(0), "etcdserverpb.Auth/" + method, message, START_NANOS)
+                .join();
     }
 
     /** Sends this header from now on. Waits until every connection takes a put with it, and checks that it is needed. */
@@ -101,25 +118,52 @@ public final class TlsClient implements AutoCloseable {
         }
     }
 
-    /** Starts a put. */
-    public CompletableFuture<byte[]> put(long timeoutNanos) {
-        return call(putMethod, put, timeoutNanos);
+    /** Sends nothing new to a member. Its open calls go on. */
+    public void leaveOut(int member) {
+        leftOut = member;
     }
 
-    private CompletableFuture<byte[]> call(String method, RequestTemplate request, long timeoutNanos) {
-        ClientCall<byte[], byte[]> call = channels.get(calls++ % CONNECTIONS)
-                .newCall(
-                        MethodDescriptor.newBuilder(StreamLoad.BYTES, StreamLoad.BYTES)
-                                .setFullMethodName(method)
-                                .setType(MethodDescriptor.MethodType.UNARY)
-                                .build(),
-                        CallOptions.DEFAULT.withDeadlineAfter(timeoutNanos, TimeUnit.NANOSECONDS));
+    /** Connects again to the member that was left out, and then sends it its share of the puts. */
+    public void takeBack() throws IOException, InterruptedException {
+        long begun = System.nanoTime();
+        for (int i = leftOut; i < CONNECTIONS; i += members) {
+            ManagedChannel channel = channels.get(i);
+            while (channel.getState(true) != ConnectivityState.READY) {
+                if (System.nanoTime() - begun > START_NANOS) {
+                    throw new IOException("member " + leftOut + " is ready, but takes no connection");
+                }
+                channel.resetConnectBackoff();
+                Thread.sleep(CONNECT_PAUSE_MILLIS);
+            }
+        }
+        if (!etcdPassword.isEmpty()) {
+            // A member of etcd forgets its tokens when it stops.
+            authorization = logInToEtcd();
+        }
+        leftOut = NOBODY;
+    }
+
+    /** Starts a put. */
+    public CompletableFuture<byte[]> put(long timeoutNanos) {
+        byte[] message = new byte[put.length()];
+        put.write(ByteBuffer.wrap(message), entries);
+        if (calls % members == leftOut) {
+            calls++;
+        }
+        return call(channels.get(calls++ % CONNECTIONS), putMethod, message, timeoutNanos);
+    }
+
+    private CompletableFuture<byte[]> call(ManagedChannel channel, String method, byte[] message, long timeoutNanos) {
+        ClientCall<byte[], byte[]> call = channel.newCall(
+                MethodDescriptor.newBuilder(StreamLoad.BYTES, StreamLoad.BYTES)
+                        .setFullMethodName(method)
+                        .setType(MethodDescriptor.MethodType.UNARY)
+                        .build(),
+                CallOptions.DEFAULT.withDeadlineAfter(timeoutNanos, TimeUnit.NANOSECONDS));
         Metadata headers = new Metadata();
         if (!authorization.isEmpty()) {
             headers.put(AUTHORIZATION, authorization);
         }
-        byte[] message = new byte[request.length()];
-        request.write(ByteBuffer.wrap(message), entries);
         Answer answer = new Answer();
         call.start(answer, headers);
         call.request(1);

@@ -4,6 +4,7 @@ import io.blockdb.bench.engine.EngineKind;
 import io.blockdb.bench.engine.EnginePart;
 import io.blockdb.bench.engine.Workload;
 import io.blockdb.bench.run.Results;
+import io.blockdb.bench.servers.ForwardingPart;
 import io.blockdb.bench.servers.ServerPart;
 import io.blockdb.bench.servers.ServersPart;
 import io.blockdb.bench.servers.Step;
@@ -15,7 +16,7 @@ import java.util.List;
  * @param section BlockDB's form and its rival
  */
 record Headline(String section, String title, Measured row, String own, String rival) {
-    static List<Headline> all(Results engine, Results server, Results cluster) {
+    static List<Headline> all(Results engine, Results server, Results cluster, Results forwarding) {
         return List.of(
                 embedded(engine, EngineKind.ROCKSDB, Workload.FILLSYNC64, EnginePart.SMALL_VALUES),
                 embedded(engine, EngineKind.ROCKSDB, Workload.FILLRANDOM, EnginePart.SMALL_VALUES),
@@ -32,7 +33,12 @@ record Headline(String section, String title, Measured row, String own, String r
                 besideRedis(server, Step.PUT_64),
                 besideRedis(server, Step.GET_64),
                 besideEtcd("Three members beside etcd", cluster, Step.PUT_ALONE),
-                besideEtcd("Three members beside etcd", cluster, Step.PUT_SPREAD),
+                new Headline(
+                        "Three members beside etcd",
+                        Step.PUT_SPREAD.title(),
+                        new Measured(forwarding, ForwardingPart.SPREAD, ForwardingPart.PUTS),
+                        ServersPart.GRPC,
+                        ServersPart.ETCD),
                 besideEtcd("Three members beside etcd", cluster, Step.PUT_64),
                 besideEtcd("Three members beside etcd", cluster, Step.BATCH),
                 besideEtcd("Three members beside etcd", cluster, Step.GET_LINEARIZABLE));

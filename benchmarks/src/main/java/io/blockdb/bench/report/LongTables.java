@@ -9,6 +9,7 @@ import io.blockdb.bench.engine.LongEnginePart;
 import io.blockdb.bench.engine.Mix;
 import io.blockdb.bench.run.Figure;
 import io.blockdb.bench.run.Results;
+import io.blockdb.bench.run.Sample;
 import io.blockdb.bench.servers.LongClusterPart;
 import io.blockdb.bench.servers.ServersPart;
 import java.util.HashMap;
@@ -50,9 +51,18 @@ record LongTables(Results engine, Results cluster) {
         tables.put("long-load", compare(load, engines()));
         tables.put("long-mixes", latencies(mixes().toList(), pair).text());
         tables.put("long-cluster-run", Tables.run(cluster));
-        tables.put("long-cluster", puts(ServersPart.BESIDE_ETCD));
-        tables.put("long-cluster-summary", puts(ServersPart.BESIDE_ETCD) + Tables.origin(Map.of("cluster", cluster)));
-        tables.put("long-cluster-warm-up", puts(ServersPart.WARM_UP));
+        tables.put("long-cluster", withCosts(ServersPart.BESIDE_ETCD));
+        tables.put(
+                "long-cluster-summary",
+                puts(ServersPart.BESIDE_ETCD, List.of(BLOCKDB, ETCD)).text()
+                        + Tables.origin(Map.of("cluster", cluster)));
+        tables.put("long-cluster-warm-up", withCosts(ServersPart.WARM_UP));
+        tables.put(
+                "long-cluster-restart",
+                puts(LongClusterPart.RESTART, clusters())
+                        .column("until all are ready", calls -> calls.time(Figure.MICROS))
+                        .text());
+        tables.put("long-cluster-ratios", clusterRatios());
         for (String part : List.of("long-engine", "long-cluster")) {
             tables.put(
                     part + "-plot",
@@ -73,7 +83,7 @@ record LongTables(Results engine, Results cluster) {
                             engines()));
         }
         if (!cluster.samples().isEmpty()) {
-            plots.put("long-cluster", Plot.of(Measured.rows(cluster, ServersPart.BESIDE_ETCD), List.of(BLOCKDB, ETCD)));
+            plots.put("long-cluster", Plot.of(Measured.rows(cluster, ServersPart.BESIDE_ETCD), clusters()));
         }
         return plots;
     }
@@ -104,13 +114,53 @@ record LongTables(Results engine, Results cluster) {
         return table.text();
     }
 
-    private String puts(String group) {
-        return latencies(List.of(new Measured(cluster, group, LongClusterPart.PUTS)), List.of(BLOCKDB, ETCD))
+    private Measured phase(String group) {
+        return new Measured(cluster, group, LongClusterPart.PUTS);
+    }
+
+    /** BlockDB, etcd, and the baseline if there is one. */
+    private List<String> clusters() {
+        return Stream.concat(
+                        Stream.of(BLOCKDB, ETCD), cluster.samples().stream().map(Sample::system))
+                .distinct()
+                .toList();
+    }
+
+    private Table<Calls> puts(String group, List<String> systems) {
+        return latencies(List.of(phase(group)), systems)
                 .column(
                         "failed",
                         calls -> Figures.number(
-                                calls.row.of(calls.system, Figure.FAILED).max()))
+                                calls.row.of(calls.system, Figure.FAILED).max()));
+    }
+
+    private String withCosts(String group) {
+        return puts(group, clusters())
+                .column("processor time for a put", calls -> calls.time(Figure.MEMBERS_CPU_MICROS))
+                .column(
+                        "the compilers' share",
+                        calls -> Figures.percent(calls.row.median(calls.system, Figure.COMPILER_SHARE)))
                 .text();
+    }
+
+    /** How many times as long BlockDB takes as each other system. */
+    private String clusterRatios() {
+        record Time(String title, String group, Figure figure) {}
+        List<Time> times = List.of(
+                new Time("median", ServersPart.BESIDE_ETCD, Figure.P50_MICROS),
+                new Time("p99", ServersPart.BESIDE_ETCD, Figure.P99_MICROS),
+                new Time("processor time for a put", ServersPart.BESIDE_ETCD, Figure.MEMBERS_CPU_MICROS),
+                new Time("p99 after the start", ServersPart.WARM_UP, Figure.P99_MICROS),
+                new Time("p99 during a rolling restart", LongClusterPart.RESTART, Figure.P99_MICROS));
+        Table<Time> table = new Table<>(cluster.samples().isEmpty() ? List.of() : times, Time::title);
+        clusters().stream()
+                .skip(1)
+                .forEach(rival -> table.column(
+                        "times as long as " + rival,
+                        time -> phase(time.group)
+                                .ratio(BLOCKDB, rival, time.figure)
+                                .text(Figures::ratio)));
+        return table.text();
     }
 
     private record Calls(Measured row, String system) {
@@ -125,7 +175,7 @@ record LongTables(Results engine, Results cluster) {
                 .flatMap(row -> systems.stream().map(system -> new Calls(row, system)))
                 .toList();
         return new Table<>(lines, calls -> (rows.size() > 1 ? calls.row.title() + ": " : "") + calls.system)
-                .column("calls a second", calls -> calls.row.result(calls.system))
+                .column("calls a second", calls -> Figures.number(calls.row.median(calls.system, Figure.PER_SECOND)))
                 .column("median", calls -> calls.time(Figure.P50_MICROS))
                 .column("p99", calls -> calls.time(Figure.P99_MICROS))
                 .column("p99.9", calls -> calls.time(Figure.P999_MICROS))

@@ -31,13 +31,18 @@ public final class Report implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         List<Results> all = new ArrayList<>();
-        List<Path> pages =
-                new ArrayList<>(List.of(readme, docs.resolve("performance.md"), docs.resolve("performance/long.md")));
+        List<Path> pages = new ArrayList<>(List.of(
+                readme,
+                docs.resolve("performance.md"),
+                docs.resolve("performance/long.md"),
+                docs.resolve("shards.md")));
         for (String part : PARTS) {
             all.add(read(part));
             pages.add(docs.resolve("performance/" + part + ".md"));
         }
-        Map<String, String> tables = Tables.of(all.get(0), all.get(1), all.get(2), all.get(3), all.get(4));
+        Results forwarding = read("forwarding");
+        Map<String, String> tables = Tables.of(all.get(0), all.get(1), all.get(2), all.get(3), all.get(4), forwarding);
+        tables.putAll(new ForwardingTables(forwarding).tables());
         tables.putAll(new DiskTables(all.get(5)).tables());
         LongTables longRun = new LongTables(read("long-engine"), read("long-cluster"));
         tables.putAll(longRun.tables());
@@ -48,7 +53,8 @@ public final class Report implements Callable<Integer> {
             Files.writeString(page, fill(page, tables));
         }
         Files.writeString(
-                docs.resolve("performance/summary.svg"), Chart.of(Headline.all(all.get(0), all.get(1), all.get(2))));
+                docs.resolve("performance/summary.svg"),
+                Chart.of(Headline.all(all.get(0), all.get(1), all.get(2), forwarding)));
         return 0;
     }
 

@@ -52,7 +52,8 @@ final class Tables {
 
     private Tables() {}
 
-    static Map<String, String> of(Results engine, Results server, Results cluster, Results proofs, Results verified) {
+    static Map<String, String> of(
+            Results engine, Results server, Results cluster, Results proofs, Results verified, Results forwarding) {
         Tables tables = new Tables();
         tables.summary(engine, server, cluster, proofs);
         tables.readme(engine, server, cluster);
@@ -62,6 +63,7 @@ final class Tables {
         tables.proofs(proofs);
         tables.verified(verified);
         tables.origins(engine, server, cluster, proofs, verified);
+        tables.chartOrigin(engine, server, cluster, forwarding);
         return tables.all;
     }
 
@@ -124,11 +126,16 @@ final class Tables {
     /** Adds its origin to each table that stands outside the page of its part. */
     private void origins(Results engine, Results server, Results cluster, Results proofs, Results verified) {
         String rivals = origin(Map.of("embedded", engine, "one server", server, "three members", cluster));
-        all.put("run", rivals.isEmpty() ? Table.EMPTY : rivals.stripLeading());
         all.merge("rivals", rivals, String::concat);
         all.merge("rates", rivals, String::concat);
         all.merge("proof-costs", origin(Map.of("proofs", proofs)), String::concat);
         all.merge("verified-summary", origin(Map.of("verified", verified)), String::concat);
+    }
+
+    private void chartOrigin(Results engine, Results server, Results cluster, Results forwarding) {
+        String line = origin(
+                Map.of("embedded", engine, "one server", server, "three members", cluster, "spread puts", forwarding));
+        all.put("run", line.isEmpty() ? Table.EMPTY : line.stripLeading());
     }
 
     private void summary(Results engine, Results server, Results cluster, Results proofs) {
@@ -283,7 +290,7 @@ final class Tables {
         return table;
     }
 
-    private static Table<Measured> warmUp(Results results) {
+    static Table<Measured> warmUp(Results results) {
         return Table.of(Measured.rows(results, ServersPart.WARM_UP))
                 .column("warm-up", median("BlockDB", MICROS, Figures::time))
                 .column("the compilers' share at its end", median("BlockDB", COMPILER_SHARE, Figures::percent));
@@ -356,16 +363,6 @@ final class Tables {
                                 "three machines to one server, calculated",
                                 row -> row.ratio(ClusterPart.SINGLE, GRPC, CPU_MICROS)
                                         .text(Figures::percent)));
-        put(
-                "cluster-shards",
-                Table.of(Measured.rows(results, ClusterPart.WITH_SHARDS))
-                        .column("one ledger", row -> row.result(GRPC))
-                        .column("four shards", row -> row.result(ClusterPart.FOUR_SHARDS))
-                        .column("ratio", speed(ClusterPart.FOUR_SHARDS, GRPC))
-                        .column(
-                                "processor time, all members with shards",
-                                row -> Figures.time(row.median(ClusterPart.FOUR_SHARDS, CPU_MICROS)
-                                        + 2 * row.median(ClusterPart.FOUR_SHARDS, FOLLOWER_CPU_MICROS))));
         faults(results);
     }
 

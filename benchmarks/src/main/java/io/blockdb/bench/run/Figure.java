@@ -16,6 +16,8 @@ public enum Figure {
     /** Processor time of the only process, or of the leader. */
     CPU_MICROS,
     FOLLOWER_CPU_MICROS,
+    /** Processor time of all members together. */
+    MEMBERS_CPU_MICROS,
     CLIENT_CPU_MICROS,
     /** Requests that were answered with an error. They count in no other figure. */
     REFUSED,

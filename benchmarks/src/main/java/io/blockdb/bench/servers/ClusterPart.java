@@ -18,11 +18,9 @@ import picocli.CommandLine.Option;
 public final class ClusterPart extends ServersPart {
     // Groups and systems in the results.
     public static final String EARLY = "after ten seconds";
-    public static final String WITH_SHARDS = "shards";
     public static final String CATCH_UP = "catching up";
     public static final String KILL = "failover";
     public static final String SINGLE = "one server, gRPC";
-    public static final String FOUR_SHARDS = "four shards, gRPC";
 
     private static final int MEMBERS = 3;
 
@@ -48,7 +46,6 @@ public final class ClusterPart extends ServersPart {
             contender.fill();
         }
         attempt(BESIDE_ETCD, () -> besideEtcd(etcd, grpc));
-        attempt(WITH_SHARDS, () -> shards(grpc));
         if (behind > 0) {
             sample(
                     CATCH_UP,
@@ -86,7 +83,7 @@ public final class ClusterPart extends ServersPart {
             four.add(new Contender(SINGLE, alone, Protocol.GRPC));
             List<Row> rows = new ArrayList<>(rows(three, Step.PUT_ALONE));
             rows.addAll(rows(four, Step.PUT_16));
-            rows.addAll(rows(three, Step.PUT_SPREAD, Step.PUT_FOLLOWING));
+            rows.addAll(rows(three, Step.PUT_FOLLOWING));
             rows.addAll(rows(four, Step.PUT_64, Step.PUT_256, Step.BATCH));
             rows.addAll(rows(three, Step.TRANSACTION, Step.GET_LINEARIZABLE, Step.GET_EVENTUAL));
             for (Row row : rows(three, Step.PUT_FOLLOWING)) {
@@ -97,22 +94,6 @@ public final class ClusterPart extends ServersPart {
             warmUp("one server", alone, rows, 0.15);
             runOnce(etcd.members(), rows);
             rounds(round -> takeTurns(BESIDE_ETCD, rows, round));
-        }
-    }
-
-    private void shards(Contender oneLedger) throws Exception {
-        if (rows(List.of(), Step.PUT_SPREAD_64, Step.TRANSACTION_SPREAD_64).isEmpty()) {
-            return;
-        }
-        try (Members sharded = startBlockDb(MEMBERS, Contender.SHARDS)) {
-            sharded.awaitBalance();
-            List<Row> rows = rows(
-                    List.of(oneLedger, new Contender(FOUR_SHARDS, sharded, Protocol.GRPC)),
-                    Step.PUT_SPREAD_64,
-                    Step.TRANSACTION_SPREAD_64);
-            warmUp("three members with four shards", sharded, rows, 0.4);
-            runOnce(oneLedger.members(), rows);
-            rounds(round -> takeTurns(WITH_SHARDS, rows, round));
         }
     }
 

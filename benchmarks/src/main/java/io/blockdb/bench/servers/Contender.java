@@ -57,7 +57,7 @@ record Contender(String name, Members members, Protocol protocol) {
     /** Starts the requests of a step. */
     Traffic traffic(Step step, int leader) throws IOException {
         Entries entries = step.work.reads() ? Entries.existing(0, KEYS_READ) : fresh();
-        if (step == Step.TRANSACTION_SPREAD_64) {
+        if (step == Step.TRANSACTION_SPREAD || step == Step.TRANSACTION_SPREAD_64) {
             entries = entries.alternating(SHARDS);
         }
         List<InetSocketAddress> targets = members.addresses(protocol);
@@ -105,6 +105,7 @@ record Contender(String name, Members members, Protocol protocol) {
             figures.put(Figure.CPU_MICROS, ofLeader / thousands);
             if (all.size() > 1) {
                 figures.put(Figure.FOLLOWER_CPU_MICROS, (ofAll - ofLeader) / thousands / (all.size() - 1));
+                figures.put(Figure.MEMBERS_CPU_MICROS, ofAll / thousands);
             }
             figures.put(Figure.CLIENT_CPU_MICROS, ofClient / thousands);
             figures.put(Figure.REFUSED, (double) answers.refused());

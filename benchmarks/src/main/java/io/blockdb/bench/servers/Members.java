@@ -18,8 +18,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
+import javax.net.ssl.SSLContext;
 
 /**
  * The processes of one cluster on the loopback, or a single server.
@@ -40,8 +42,9 @@ final class Members implements AutoCloseable {
     private final Path directory;
     private final int firstPort;
     private final List<Process> processes = new CopyOnWriteArrayList<>();
-    private final HttpClient http =
-            HttpClient.newBuilder().connectTimeout(Duration.ofSeconds(1)).build();
+    private HttpClient http = httpClient().build();
+    private IntFunction<String> urls;
+    private IntFunction<List<String>> commands = this::command;
 
     /** @param program the program, and options besides the usual ones */
     Members(Product product, int count, Path directory, int firstPort, String... program) {
@@ -50,6 +53,17 @@ final class Members implements AutoCloseable {
         this.program = List.of(program);
         this.directory = directory;
         this.firstPort = firstPort;
+        this.urls = member -> Product.url(firstPort + member);
+    }
+
+    private static HttpClient.Builder httpClient() {
+        return HttpClient.newBuilder().connectTimeout(Duration.ofSeconds(1));
+    }
+
+    /** Asks the members over HTTPS from now on, at consecutive ports. */
+    void useTls(SSLContext tls, int firstHttpsPort) {
+        http = httpClient().sslContext(tls).build();
+        urls = member -> "https://" + Product.HOST + ":" + (firstHttpsPort + member);
     }
 
     Product product() {
@@ -66,13 +80,14 @@ final class Members implements AutoCloseable {
 
     /** Starts each member with its command, and does not wait. */
     void launch(IntFunction<List<String>> commands) throws IOException {
+        this.commands = commands;
         Directories.fresh(directory);
         for (int i = 0; i < count; i++) {
             requireFree(firstPort + i);
             requireFree(firstPort + i + Product.SECOND_PORT);
         }
         for (int i = 0; i < count; i++) {
-            processes.add(run(i, commands.apply(i)));
+            processes.add(run(i));
         }
     }
 
@@ -91,8 +106,8 @@ final class Members implements AutoCloseable {
         return command;
     }
 
-    private Process run(int member, List<String> command) throws IOException {
-        ProcessBuilder builder = new ProcessBuilder(command)
+    private Process run(int member) throws IOException {
+        ProcessBuilder builder = new ProcessBuilder(commands.apply(member))
                 .redirectErrorStream(true)
                 .redirectInput(new File("/dev/null"))
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(log(member).toFile()));
@@ -169,7 +184,7 @@ final class Members implements AutoCloseable {
     private String get(int member, String path) throws InterruptedException {
         try {
             HttpResponse<String> answer = http.send(
-                    HttpRequest.newBuilder(URI.create(Product.url(firstPort + member) + path))
+                    HttpRequest.newBuilder(URI.create(urls.apply(member) + path))
                             .version(HttpClient.Version.HTTP_1_1)
                             .timeout(Duration.ofSeconds(2))
                             .build(),
@@ -197,10 +212,18 @@ final class Members implements AutoCloseable {
         processes.get(member).destroyForcibly().onExit().join();
     }
 
+    /** Sends a member SIGTERM, and returns when its process is gone. */
+    void stop(int member) throws IOException, InterruptedException {
+        Process process = processes.get(member);
+        process.destroy();
+        if (!process.waitFor(START_NANOS, TimeUnit.NANOSECONDS)) {
+            throw new IOException(program.get(0) + " still runs two minutes after SIGTERM");
+        }
+    }
+
     /** Stops a member of BlockDB cleanly, and returns the bytes of its database on disk, without the log of Raft. */
-    long stopAndMeasure(int member) throws IOException {
-        processes.get(member).destroy();
-        processes.get(member).onExit().join();
+    long stopAndMeasure(int member) throws IOException, InterruptedException {
+        stop(member);
         long bytes = 0;
         for (String part : List.of("ledger", "index", "tree")) {
             bytes += Directories.diskBytes(directory.resolve("node" + member).resolve(part));
@@ -208,9 +231,9 @@ final class Members implements AutoCloseable {
         return bytes;
     }
 
-    /** Starts a member that was killed, and does not wait for it. */
+    /** Starts a member that has ended, and does not wait for it. */
     void restart(int member) throws IOException {
-        processes.set(member, run(member, command(member)));
+        processes.set(member, run(member));
     }
 
     /** Ends all members and deletes their data. */

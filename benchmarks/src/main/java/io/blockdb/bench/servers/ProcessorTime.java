@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** The processor time that processes have used so far, in nanoseconds. It includes the kernel's work for them. */
+/** The processor time of processes, in nanoseconds. It includes the kernel's work for them. An instance counts from a moment. */
 final class ProcessorTime {
     /** Linux counts in hundredths of a second. */
     private static final long TICK_NANOS = 10_000_000;
@@ -19,8 +19,34 @@ final class ProcessorTime {
 
     private static final int SYSTEM = 12;
 
-    private ProcessorTime() {}
+    private final List<ProcessHandle> processes;
+    private final Map<Path, Long> compilersBefore;
+    private final long before;
 
+    private ProcessorTime(List<ProcessHandle> processes) throws IOException {
+        this.processes = processes;
+        this.compilersBefore = ofCompilers();
+        this.before = of(processes);
+    }
+
+    /** Counts from now on. */
+    static ProcessorTime from(List<ProcessHandle> processes) throws IOException {
+        return new ProcessorTime(processes);
+    }
+
+    long nanos() {
+        return of(processes) - before;
+    }
+
+    /** The part of {@link #nanos} that the JIT compilers took. */
+    double compilerShare() throws IOException {
+        long compiling = ofCompilers().entrySet().stream()
+                .mapToLong(now -> Math.max(0, now.getValue() - compilersBefore.getOrDefault(now.getKey(), 0L)))
+                .sum();
+        return compiling / (double) Math.max(1, nanos());
+    }
+
+    /** What a process has used since its start. */
     static long of(ProcessHandle process) {
         return process.info().totalCpuDuration().map(Duration::toNanos).orElse(0L);
     }
@@ -30,7 +56,7 @@ final class ProcessorTime {
     }
 
     /** The time of each thread of the JIT compilers. A JVM with many cores ends those that are idle. */
-    static Map<Path, Long> ofCompilers(List<ProcessHandle> processes) throws IOException {
+    private Map<Path, Long> ofCompilers() throws IOException {
         Map<Path, Long> nanos = new HashMap<>();
         for (ProcessHandle process : processes) {
             try (Stream<Path> threads = Files.list(Path.of("/proc/" + process.pid() + "/task"))) {
@@ -38,13 +64,6 @@ final class ProcessorTime {
             }
         }
         return nanos;
-    }
-
-    /** What those threads have used since. */
-    static long ofCompilersSince(Map<Path, Long> before, List<ProcessHandle> processes) throws IOException {
-        return ofCompilers(processes).entrySet().stream()
-                .mapToLong(now -> Math.max(0, now.getValue() - before.getOrDefault(now.getKey(), 0L)))
-                .sum();
     }
 
     private static long ifCompiler(Path thread) {

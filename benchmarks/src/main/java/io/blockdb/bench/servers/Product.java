@@ -16,7 +16,7 @@ enum Product {
     static final String HOST = "127.0.0.1";
 
     /** The distance from a member's port to its second one: for other members, or for BlockDB's Redis protocol. */
-    static final int SECOND_PORT = 1000;
+    static final int SECOND_PORT = 100;
 
     private final Protocol protocol;
     private final String healthPath;
@@ -59,6 +59,7 @@ enum Product {
                                 "--port=" + port,
                                 "--data-dir=" + data,
                                 "--cluster-id=node" + member,
+                                "--raft-port=" + (port + SECOND_PORT),
                                 "--peers=" + peers(firstPort, count));
             case ETCD ->
                 List.of(
@@ -94,7 +95,7 @@ enum Product {
 
     /** The members of a cluster of BlockDB, as {@code --peers} takes them. */
     static String peers(int firstPort, int count) {
-        return all(count, i -> "node" + i + ":" + HOST + ":" + (firstPort + i));
+        return all(count, i -> "node" + i + ":" + HOST + ":" + (firstPort + i) + ":" + (firstPort + i + SECOND_PORT));
     }
 
     private static String all(int count, IntFunction<String> member) {

@@ -45,7 +45,7 @@ public abstract class ServersPart extends Part {
     @Option(names = "--blockdb", description = "The server of BlockDB (default ${DEFAULT-VALUE}).")
     private Path blockdb = Path.of("target/blockdb/bin/blockdb-server");
 
-    @Option(names = "--port", description = "The first of 10 ports. Those 1000 higher are used too.")
+    @Option(names = "--port", description = "The first of 10 ports. Those 100 higher are used too.")
     private int port = 24100;
 
     @Option(names = "--seconds", description = "The duration of a measurement.")
@@ -70,7 +70,7 @@ public abstract class ServersPart extends Part {
     }
 
     @Override
-    protected final void check() throws IOException {
+    protected void check() throws IOException {
         etcdVersion();
         if (!Files.isExecutable(blockdb)) {
             throw new IOException(blockdb + " is missing. Build it with mvn -q -B -DskipTests package");
@@ -198,13 +198,11 @@ public abstract class ServersPart extends Part {
             long pass;
             do {
                 long passBegun = System.nanoTime();
-                long all = ProcessorTime.of(processes);
-                Map<Path, Long> compilers = ProcessorTime.ofCompilers(processes);
+                ProcessorTime used = ProcessorTime.from(processes);
                 do {
                     runOnce(members, rows);
                 } while (System.nanoTime() - passBegun < scaled(PASS_SECONDS_MIN, 0) * 1e9);
-                compiling = ProcessorTime.ofCompilersSince(compilers, processes)
-                        / (double) Math.max(1, ProcessorTime.of(processes) - all);
+                compiling = used.compilerShare();
                 pass = System.nanoTime() - passBegun;
             } while (compiling > COMPILERS_IDLE && System.nanoTime() + pass < end);
             return Map.of(Figure.MICROS, (System.nanoTime() - begun) / 1e3, Figure.COMPILER_SHARE, compiling);

@@ -19,6 +19,7 @@ public enum Step {
     GET_64("gets, 64 connections", Work.GET_LINEARIZABLE, 64, 1, Route.LEADER),
     GET_PIPELINED("gets, 4 connections with 16 requests each", Work.GET_LINEARIZABLE, 4, 16, Route.LEADER),
     PUT_SPREAD_64("puts, 64 connections spread over all members", Work.PUT, 64, 1, Route.ALL),
+    TRANSACTION_SPREAD("transactions, 16 connections spread over all members", Work.TRANSACTION, 16, 1, Route.ALL),
     TRANSACTION_SPREAD_64("transactions, 64 connections spread over all members", Work.TRANSACTION, 64, 1, Route.ALL);
 
     /** Where the requests go. */

@@ -61,7 +61,7 @@ public final class VerifiedPart extends Part {
     @Option(names = "--blockdb", description = "The server of BlockDB (default ${DEFAULT-VALUE}).")
     private Path blockdb = Path.of("target/blockdb/bin/blockdb-server");
 
-    @Option(names = "--port", description = "The first of 4 ports. Those 1000 higher are used too.")
+    @Option(names = "--port", description = "The first of 4 ports. Those 100 higher are used too.")
     private int port = 24100;
 
     @Option(names = "--seconds", description = "The duration of a measurement (default ${DEFAULT-VALUE}).")

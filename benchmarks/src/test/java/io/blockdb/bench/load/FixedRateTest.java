@@ -37,6 +37,15 @@ class FixedRateTest {
     }
 
     @Test
+    void theLoadGoesOnWhileItsConditionHolds() throws InterruptedException {
+        long start = now;
+        FixedRate.Result result =
+                load.run(10, 1, () -> now - start < 3000 * MILLI, timeout -> CompletableFuture.completedFuture(""));
+
+        assertEquals(31, result.requests());
+    }
+
+    @Test
     void aFailureCountsInTheLatencyButNotInTheRate() throws InterruptedException {
         CompletableFuture<String> first = new CompletableFuture<>();
         long start = now;

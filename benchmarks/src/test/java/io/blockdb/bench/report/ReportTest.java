@@ -1,6 +1,7 @@
 package io.blockdb.bench.report;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.bench.engine.EnginePart;
@@ -10,6 +11,7 @@ import io.blockdb.bench.run.Figure;
 import io.blockdb.bench.run.Results;
 import io.blockdb.bench.run.Sample;
 import io.blockdb.bench.run.Timeline.Point;
+import io.blockdb.bench.servers.ForwardingPart;
 import io.blockdb.bench.servers.LongClusterPart;
 import io.blockdb.bench.servers.ServersPart;
 import java.io.IOException;
@@ -29,6 +31,7 @@ class ReportTest {
     private static final List<String> PAGES = List.of(
             "README.md",
             "performance.md",
+            "shards.md",
             "performance/long.md",
             "performance/engine.md",
             "performance/disk.md",
@@ -135,6 +138,67 @@ class ReportTest {
         assertTrue(plot.contains("'606.7,220.0 830.0,122.5'"), "an empty second has no latency: " + plot);
     }
 
+    private static Sample fixedRate(String group, String system, double p99, Figure other, double value) {
+        return new Sample(group, LongClusterPart.PUTS, system, 1, Map.of(Figure.P99_MICROS, p99, other, value));
+    }
+
+    @Test
+    void theBaselineOfTheClusterIsOnItsPageButNotInTheReadme() throws IOException {
+        save(
+                "long-cluster",
+                "new",
+                fixedRate(ServersPart.WARM_UP, "BlockDB", 1e5, Figure.COMPILER_SHARE, 0.4),
+                fixedRate(ServersPart.BESIDE_ETCD, "BlockDB", 2e3, Figure.MEMBERS_CPU_MICROS, 900),
+                fixedRate(ServersPart.BESIDE_ETCD, "etcd", 1e3, Figure.MEMBERS_CPU_MICROS, 600),
+                fixedRate(ServersPart.BESIDE_ETCD, "baseline 1", 8e3, Figure.MEMBERS_CPU_MICROS, 1800),
+                fixedRate(LongClusterPart.RESTART, "BlockDB", 5e5, Figure.MICROS, 2e7),
+                fixedRate(LongClusterPart.RESTART, "baseline 1", 1e6, Figure.FAILED, 7));
+
+        String pages = report();
+
+        for (String line : List.of(
+                "| BlockDB | – | – | 100 ms | – | – | – | – | 40 % |",
+                "| baseline 1 | – | – | 8 ms | – | – | – | 1.8 ms | – |",
+                "| baseline 1 | – | – | 1 s | – | – | 7 | – |",
+                "| BlockDB | – | – | 500 ms | – | – | – | 20 s |",
+                "| p99 | 2.00 | 0.25 |",
+                "| processor time for a put | 1.50 | 0.50 |",
+                "| p99 during a rolling restart | – | 0.50 |")) {
+            assertTrue(pages.contains(line + "\n"), line);
+        }
+        assertFalse(Files.readString(directory.resolve("README.md")).contains("baseline 1"));
+    }
+
+    private static Sample spread(String row, String system, double leader, double follower) {
+        return new Sample(
+                ForwardingPart.SPREAD,
+                row,
+                system,
+                1,
+                Map.of(
+                        Figure.CPU_MICROS, leader,
+                        Figure.FOLLOWER_CPU_MICROS, follower,
+                        Figure.MEMBERS_CPU_MICROS, leader + 2 * follower));
+    }
+
+    @Test
+    void shardsAddSpeedOnceEachMachineHasLessWorkThanTheBusiestMemberOfOneLedger() throws IOException {
+        save("cluster", "old");
+        save(
+                "forwarding",
+                "new",
+                spread(ForwardingPart.PUTS, ServersPart.GRPC, 100, 50),
+                spread(ForwardingPart.PUTS, ForwardingPart.FOUR_SHARDS, 200, 150),
+                spread(ForwardingPart.TRANSACTIONS, ServersPart.GRPC, 40, 80),
+                spread(ForwardingPart.TRANSACTIONS, ForwardingPart.FOUR_SHARDS, 300, 300));
+
+        String pages = report();
+
+        assertTrue(pages.contains("| puts | 2.50 | 100 µs | 6 |\n| transactions | 4.50 | 80 µs | 12 |\n"), pages);
+        assertTrue(pages.contains("from 6 machines for puts, and from 12 for transactions"), pages);
+        assertTrue(pages.contains("commit new on host new, JDK 17 (spread puts), and at commit old"), pages);
+    }
+
     @Test
     void aTableNamesTheRunOfEachOfItsParts() throws IOException {
         save("verified", "a");
@@ -157,7 +221,8 @@ class ReportTest {
 
     @Test
     void everyTableHasItsPlaceOnAPage() throws IOException {
-        Map<String, String> tables = Tables.of(engine, engine, engine, engine, engine);
+        Map<String, String> tables = Tables.of(engine, engine, engine, engine, engine, engine);
+        tables.putAll(new ForwardingTables(engine).tables());
         tables.putAll(new DiskTables(engine).tables());
         tables.putAll(new LongTables(engine, engine).tables());
         assertEquals(

@@ -52,6 +52,11 @@ record LocalParticipant(int shard, BlockDb database, Supplier<CompletableFuture<
     }
 
     @Override
+    public void admit(long bytes) throws IOException {
+        Task.await(database.shard().admit(bytes));
+    }
+
+    @Override
     public CommitRecord.Part prepare(ShardReadWriteSet readWriteSet, Operation.Prepare step) throws IOException {
         return partOf(
                 write(readWriteSet.endingWith(step), holder -> holder.isOlderThan(step.age(), step.transaction())));

@@ -27,6 +27,11 @@ record ShardReadWriteSet(
         return (Operation.Step) operations.get(operations.size() - 1);
     }
 
+    /** Whether it has puts or deletes, which the throttle limits. */
+    boolean hasClientData() {
+        return operations.stream().anyMatch(each -> each instanceof Operation.Put || each instanceof Operation.Delete);
+    }
+
     /** About its size in a call. */
     long estimatedBytes() {
         long bytes = author.length() + (long) ITEM_BYTES * (operations.size() + conditions.size());

@@ -27,10 +27,12 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -116,6 +118,8 @@ public final class Shards {
     }
 
     private final class ClusterRouter implements ShardRouter {
+        private final Map<Integer, AdmissionBatcher> admissions = new ConcurrentHashMap<>();
+
         @Override
         public ShardLayout layout() throws IOException {
             return replicas.layout();
@@ -124,6 +128,28 @@ public final class Shards {
         @Override
         public <R> R step(int shard, Call<Participant, R> call) throws IOException {
             return participants.call(shard, call);
+        }
+
+        @Override
+        public CompletableFuture<Void> admit(int shard, long bytes) throws IOException {
+            RaftMember member = replicas.acquire(shard);
+            if (member == null) {
+                return admissions.computeIfAbsent(shard, this::remoteAdmissions).admit(bytes);
+            }
+            try {
+                return member.openDatabase().shard().admit(bytes);
+            } finally {
+                replicas.release(shard);
+            }
+        }
+
+        private AdmissionBatcher remoteAdmissions(int shard) {
+            return new AdmissionBatcher(
+                    workers(),
+                    bytes -> participants.tryRemote(shard, remote -> {
+                        remote.admit(bytes);
+                        return true;
+                    }));
         }
 
         @Override

@@ -46,6 +46,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Transactions share their calls and rounds through {@link StepBatcher}s. Only a deferred step and a failure need a thread.
  *
+ * <p>A transaction waits for the throttles of its shards before it locks anything. A step that waited for one would keep the
+ * other parts open, and {@link InDoubtResolver} would abort them.
+ *
  * <p>Threading: any thread. Methods without a future block. What follows a step runs in the committing thread of a shard, and
  * must not block.
  */
@@ -64,7 +67,7 @@ final class TwoPhaseCoordinator {
     private final LongSupplier micros;
     private final SecureRandom random = new SecureRandom();
 
-    /** By shard. A shard that slows its writers delays these steps, so they have their own queue. */
+    /** By shard. The throttle of release 0.4.0 delays these steps, so they have their own queue. */
     private final Map<Integer, StepBatcher> prepares = new ConcurrentHashMap<>();
 
     /** By shard: decisions, and the ends of parts. */
@@ -98,13 +101,32 @@ final class TwoPhaseCoordinator {
     /** As {@link #write}, for a batch over several shards. The future completes in an executor. */
     CompletableFuture<ShardCommit> writeAsync(PartitionedBatch batch, Executor answers) {
         long age = now();
+        CompletableFuture<ShardCommit> written =
+                Task.start(() -> admit(batch)).thenCompose(admitted -> attempts(batch, age));
+        // The caller also gets the true answer if it has shut down its executor.
+        return written.whenCompleteAsync((commit, failure) -> {}, answers).exceptionallyCompose(failure -> written);
+    }
+
+    /** Checks the limits of a batch, and completes when the throttle of each shard that it writes to has let it pass. */
+    private CompletableFuture<Void> admit(PartitionedBatch partitioned) {
+        partitioned.checkLimits();
+        List<CompletableFuture<Void>> turns = new ArrayList<>();
+        for (int shard : partitioned.shards()) {
+            ShardReadWriteSet readWriteSet = partitioned.readWriteSet(shard);
+            if (readWriteSet.hasClientData()) {
+                turns.add(Task.start(() -> router.admit(shard, readWriteSet.estimatedBytes())));
+            }
+        }
+        // Members of release 0.4.0 and older refuse this call. If a shard has failed, its step will say so.
+        return CompletableFuture.allOf(turns.toArray(CompletableFuture<?>[]::new)).exceptionally(failure -> null);
+    }
+
+    private CompletableFuture<ShardCommit> attempts(PartitionedBatch batch, long age) {
         long begin = System.nanoTime();
-        CompletableFuture<ShardCommit> written = Task.start(() -> attempt(newId(), age, batch, true))
+        return Task.start(() -> attempt(newId(), age, batch, true))
                 .exceptionallyCompose(failure -> Task.cause(failure) instanceof RefusedException refusal
                         ? inWorker(() -> retry(batch, age, begin, refusal))
                         : CompletableFuture.failedFuture(failure));
-        // The caller also gets the true answer if it has shut down its executor.
-        return written.whenCompleteAsync((commit, failure) -> {}, answers).exceptionallyCompose(failure -> written);
     }
 
     /** Goes on after a refused attempt. The next ones share no calls, because they will probably have to wait for locks. */
@@ -135,6 +157,7 @@ final class TwoPhaseCoordinator {
      *     will never be committed
      */
     ShardCommit commit(String id, long age, PartitionedBatch partitioned) throws IOException {
+        Task.await(admit(partitioned));
         return Task.await(attempt(id, age, partitioned, true));
     }
 
@@ -163,7 +186,6 @@ final class TwoPhaseCoordinator {
 
     private CompletableFuture<ShardCommit> attempt(String id, long age, PartitionedBatch partitioned, boolean shared)
             throws IOException {
-        partitioned.checkLimits();
         int home = partitioned.home();
         return prepare(partitioned, new Operation.Prepare(id, router.layout().ledger(home), age), shared)
                 .thenCompose(parts -> decide(partitioned, new Operation.Decide(id, parts), age, shared))

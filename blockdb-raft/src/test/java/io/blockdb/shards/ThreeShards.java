@@ -201,6 +201,11 @@ final class ThreeShards implements AutoCloseable {
             }
 
             @Override
+            public CompletableFuture<Void> admit(int shard, long bytes) throws IOException {
+                return ledgers[shard].shard().admit(bytes);
+            }
+
+            @Override
             public List<CompletableFuture<StepReply>> proposeSteps(int shard, List<ShardReadWriteSet> steps)
                     throws IOException {
                 return step(shard, participant -> participant.steps(steps)).stream()

@@ -197,6 +197,14 @@ public final class ShardLedger {
     }
 
     /**
+     * Completes when the throttle lets a write of this size pass. The throttle delays no step of two-phase commit, so a
+     * transaction waits here before its first step. What depends on the future must not block.
+     */
+    public CompletableFuture<Void> admit(long bytes) throws IOException {
+        return writePath.admit(bytes);
+    }
+
+    /**
      * Ends a part in the block of the next write, or alone if none comes in time. The future completes in the committing
      * thread, so what depends on it must not block.
      */

@@ -96,7 +96,7 @@ public final class LongClusterPart extends ServersPart {
         Subject etcd = new Subject(ETCD, Product.ETCD, blockdb());
         List<Subject> all = new ArrayList<>(List.of(etcd, new Subject(BLOCKDB, Product.BLOCKDB, blockdb())));
         if (baseline != null) {
-            Path home = baseline.toRealPath();
+            Path home = baseline.toAbsolutePath().normalize();
             Path server = home.resolve("bin/blockdb-server");
             // Otherwise its first start would make the class archive during a measurement.
             Child.output(server.resolveSibling("blockdb-cds").toString());

@@ -168,10 +168,10 @@ final class CommitPipeline {
             return first instanceof Operation.Put || first instanceof Operation.Delete;
         }
 
-        /** Whether the throttle may delay it. Open parts in other shards wait for a decision, so that is never delayed. */
+        /** Whether the throttle may delay it. Locks in other shards wait for a step, so its transaction has waited in {@link #admit}. */
         boolean isThrottled() {
             List<Operation> operations = batch.operations();
-            return hasClientData() && !(operations.get(operations.size() - 1) instanceof Operation.Decide);
+            return hasClientData() && !(operations.get(operations.size() - 1) instanceof Operation.Step);
         }
 
         int entries() {
@@ -283,6 +283,11 @@ final class CommitPipeline {
                         askForLeader();
                     }
                 });
+    }
+
+    /** As {@code ShardLedger.admit}. */
+    CompletableFuture<Void> admit(long bytes) {
+        return delayed.admit(bytes);
     }
 
     private void join(PendingBatch waiting) {

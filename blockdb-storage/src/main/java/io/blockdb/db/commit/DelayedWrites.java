@@ -3,6 +3,7 @@ package io.blockdb.db.commit;
 import io.blockdb.base.DaemonThreads;
 import io.blockdb.db.duty.Duty;
 import io.blockdb.db.duty.WriteThrottle;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -52,6 +53,18 @@ final class DelayedWrites {
                 waiting.decrementAndGet();
             }
         });
+    }
+
+    /** Charges some bytes when their turn has come, and completes then. What depends on it must not block. */
+    CompletableFuture<Void> admit(long bytes) {
+        CompletableFuture<Void> turn = new CompletableFuture<>();
+        if (mustWait()) {
+            add(bytes, () -> turn.complete(null));
+        } else {
+            throttle.charge(bytes);
+            turn.complete(null);
+        }
+        return turn;
     }
 
     private void awaitTurn() {

@@ -361,6 +361,11 @@ public final class WritePath {
                 both.existing());
     }
 
+    /** As {@code ShardLedger.admit}. */
+    public CompletableFuture<Void> admit(long bytes) throws IOException {
+        return pipeline().admit(bytes);
+    }
+
     /** As {@code ShardLedger.propose}. */
     public CompletableFuture<Commit> propose(
             List<Operation> operations,

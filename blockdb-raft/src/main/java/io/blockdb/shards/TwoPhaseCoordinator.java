@@ -118,7 +118,8 @@ final class TwoPhaseCoordinator {
             }
         }
         // Members of release 0.4.0 and older refuse this call. If a shard has failed, its step will say so.
-        return CompletableFuture.allOf(turns.toArray(CompletableFuture<?>[]::new)).exceptionally(failure -> null);
+        return CompletableFuture.allOf(turns.toArray(CompletableFuture<?>[]::new))
+                .exceptionally(failure -> null);
     }
 
     private CompletableFuture<ShardCommit> attempts(PartitionedBatch batch, long age) {

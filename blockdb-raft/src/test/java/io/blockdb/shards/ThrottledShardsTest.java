@@ -5,14 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.blockdb.base.TableName;
-import io.blockdb.db.Commit;
 import io.blockdb.db.Operation;
 import io.blockdb.db.TablePolicy;
-import io.blockdb.db.duty.WriteThrottle;
 import java.util.concurrent.Callable;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -22,29 +18,15 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Transactions while the background work of a shard is stalled, so that its throttle lets no write pass. */
 @Tag("gate")
 final class ThrottledShardsTest extends WithThreeShards {
-    private final CompletableFuture<Boolean> caughtUp = new CompletableFuture<>();
+    private final StalledWork work = new StalledWork();
 
     @AfterEach
     void catchUp() {
-        caughtUp.complete(true);
+        work.catchUp();
     }
 
-    /** Returns once a put waits for the throttle of a shard. It waits until {@link #catchUp}, and later writes queue behind it. */
     private void stall(int shard) {
-        AtomicBoolean held = new AtomicBoolean();
-        WriteThrottle throttle = shards.ledger(shard).engine().throttle();
-        throttle.setSource("stalled", () -> {
-            if (Thread.currentThread().getName().startsWith("blockdb-throttle")) {
-                held.set(true);
-                caughtUp.join();
-            }
-            return caughtUp.isDone() ? 0 : 1;
-        });
-        await("a put is delayed", () -> {
-            throttle.charge(1 << 20);
-            CompletableFuture<Commit> unused = shards.ledger(shard).writeAsync(shards.batch(TABLE, "x", shard + "other"));
-            return held.get();
-        });
+        work.stall(shards.ledger(shard), shards.batch(TABLE, "x", shard + "other"));
     }
 
     /** Returns when a write has come as far as it can. */

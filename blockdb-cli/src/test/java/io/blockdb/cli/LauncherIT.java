@@ -340,6 +340,39 @@ final class LauncherIT {
     }
 
     @Test
+    void trainsAClusterWithTlsAndGrpc() throws Exception {
+        String folder = temp.resolve("cluster").toString();
+        String peers = "node1:127.0.0.1:1,node2:127.0.0.1:2,node3:127.0.0.1:3";
+        assertEquals(0, run(environment(), launcher(DISTRIBUTION).toString(), "init", folder, "--peers", peers).exit);
+
+        Outcome outcome = train(folder);
+
+        assertEquals(0, outcome.exit, outcome.err);
+        assertFalse(outcome.err.contains("blockdb-cds: "), outcome.err);
+        String classes = Files.readString(temp.resolve("classes"));
+        for (String type : List.of("raft/group/LedgerStateMachine", "v1/PutResponse", "v1/GetResponse")) {
+            assertTrue(classes.contains("io/blockdb/" + type), type);
+        }
+    }
+
+    @Test
+    void aTrainingWithoutItsClusterSaysSoAndKeepsTheOtherClasses() throws Exception {
+        Outcome outcome = train("missing");
+
+        assertEquals(0, outcome.exit, outcome.err);
+        assertTrue(outcome.err.contains("blockdb-cds: the training of a cluster failed"), outcome.err);
+        assertTrue(Files.readString(temp.resolve("classes")).contains("io/blockdb/server/http/HttpServer"));
+    }
+
+    /** Runs the server's training in the temporary directory, which gets the list of its classes. */
+    private Outcome train(String cluster) throws Exception {
+        String script =
+                "cd \"$1\" && exec \"$JAVA_HOME/bin/java\" -XX:TieredStopAtLevel=1 -XX:DumpLoadedClassList=classes"
+                        + " -cp \"$2\"/lib/blockdb-server-*.jar io.blockdb.server.StartTraining \"$3\" 12";
+        return run(environment(), "/bin/sh", "-c", script, "sh", temp.toString(), DISTRIBUTION.toString(), cluster);
+    }
+
+    @Test
     void namesEveryLibraryInTheNotice() throws Exception {
         String notice = Files.readString(DISTRIBUTION.resolve("NOTICE"));
         try (Stream<Path> jars = Files.list(DISTRIBUTION.resolve("lib"))) {

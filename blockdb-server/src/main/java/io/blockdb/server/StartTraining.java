@@ -2,6 +2,7 @@ package io.blockdb.server;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.blockdb.base.DaemonThreads;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -9,16 +10,26 @@ import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 
 /**
- * Starts and stops a server in the working directory, so that {@code blockdb-cds} learns which classes that loads. The
- * server listens on a free port of the loopback, and ends by itself.
+ * Runs a single server and then a cluster in the working directory, so that {@code blockdb-cds} learns which classes they
+ * load. The servers listen on free ports of the loopback, and end by themselves.
  */
 final class StartTraining {
+    private static final long CLUSTER_MINUTES = 3;
+
     private StartTraining() {}
 
-    /** Serves a new database and then the same one again, and ends the process. */
-    public static void main(String[] args) throws IOException {
+    /**
+     * Serves a new database, then the same one again, then a cluster, and ends the process.
+     *
+     * @param args the folder that {@code blockdb-cli init} has prepared for the cluster, and the number of its puts
+     */
+    public static void main(String[] args) throws IOException, InterruptedException {
         Path settings = Files.writeString(Path.of("training.toml"), "[server]\nhost = \"127.0.0.1\"\nport = 0\n");
         int code = ServerExitCode.DONE;
         for (int start = 0; start < 2 && code == ServerExitCode.DONE; start++) {
@@ -26,7 +37,35 @@ final class StartTraining {
             command.stopAfter(StartTraining::ask);
             code = command.run("--config", settings.toString(), "--data-dir", "training");
         }
+        trainCluster(Path.of(args[0]), Integer.parseInt(args[1]));
         System.exit(code);
+    }
+
+    /** A failure is only reported, because an archive of what has run so far is better than none. */
+    private static void trainCluster(Path folder, int puts) throws InterruptedException {
+        FutureTask<Void> training = new FutureTask<>(() -> {
+            new ClusterTraining(folder).run(puts);
+            return null;
+        });
+        DaemonThreads.start("blockdb-training", training);
+        try {
+            training.get(CLUSTER_MINUTES, TimeUnit.MINUTES);
+        } catch (ExecutionException e) {
+            warn("failed: " + e.getCause());
+        } catch (TimeoutException e) {
+            warn("took over " + CLUSTER_MINUTES + " minutes");
+        }
+    }
+
+    /** The script passes on the lines that begin with its name. */
+    private static void warn(String outcome) {
+        System.err.println("blockdb-cds: the training of a cluster " + outcome
+                + ". Members start more slowly with this archive. To try again, delete it and run blockdb-cds");
+    }
+
+    /** The address at which the servers listen, also if the JVM prefers IPv6. */
+    static InetAddress loopback() throws IOException {
+        return InetAddress.getByAddress(new byte[] {127, 0, 0, 1});
     }
 
     private static void ask(int port) {
@@ -39,7 +78,7 @@ final class StartTraining {
     private static void send(int port, String line, String body) {
         String request = line + " HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n"
                 + "Content-Type: application/json\r\nContent-Length: " + body.length() + "\r\n\r\n" + body;
-        try (Socket socket = new Socket(InetAddress.getByAddress(new byte[] {127, 0, 0, 1}), port)) {
+        try (Socket socket = new Socket(loopback(), port)) {
             socket.getOutputStream().write(request.getBytes(US_ASCII));
             socket.getInputStream().transferTo(System.out);
         } catch (IOException e) {

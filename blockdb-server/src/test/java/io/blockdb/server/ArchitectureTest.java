@@ -79,7 +79,15 @@ class ArchitectureTest {
 
     /** The third-party packages that a package may use in addition to {@link #ANYWHERE}. */
     private static final Map<String, List<String>> THIRD_PARTIES = Map.ofEntries(
-            Map.entry("", List.of("picocli..", "ch.qos.logback..", "io.blockdb.io", "io.blockdb.raft..")),
+            Map.entry(
+                    "",
+                    List.of(
+                            "picocli..",
+                            "ch.qos.logback..",
+                            "com.google.protobuf",
+                            "io.blockdb.v1",
+                            "io.blockdb.io",
+                            "io.blockdb.raft..")),
             Map.entry(".redis", List.of("org.eclipse.jetty..")),
             Map.entry(".grpc", List.of("org.eclipse.jetty..", "com.google.protobuf..", "io.blockdb.v1..", JSON)),
             Map.entry(".net", List.of("org.eclipse.jetty..")),

@@ -176,6 +176,12 @@ java_flags() {
         short)
             prefer_collector -XX:+UseSerialGC
             prefer -XX:TieredStopAtLevel=1 -XX:-UsePerfData
+            # The class files of picocli are so old that no archive spares their verification. And an archive at a random
+            # address needs all its pointers changed. A later JDK may lack these options.
+            if [ "$java_major" -le 25 ]; then
+                java_options="$java_options -XX:+UnlockDiagnosticVMOptions"
+                prefer -XX:-BytecodeVerificationRemote -XX:ArchiveRelocationMode=0
+            fi
             ;;
         long) prefer_collector -XX:+UseParallelGC ;;
         server)
@@ -228,12 +234,7 @@ $(wc -c "$1"/lib/*.jar)"
 # archive_valid ARCHIVE HOME: whether the archive exists, was made from these jars, and is not older than any of them.
 archive_valid() {
     [ -n "$1" ] && [ -r "$1" ] && [ -r "$1.key" ] || return 1
-    key=''
-    while IFS= read -r line; do
-        key=${key:+$key
-}$line
-    done <"$1.key"
-    [ "$key" = "$archive_key" ] || return 1
+    [ "$(cat "$1.key")" = "$archive_key" ] || return 1 # the builtin read makes a system call for each byte
     for jar in "$2"/lib/*.jar; do
         [ "$jar" -nt "$1" ] && return 1
     done

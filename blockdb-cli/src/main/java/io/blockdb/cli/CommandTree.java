@@ -58,6 +58,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Help;
+import picocli.CommandLine.IHelpSectionRenderer;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.UsageMessageSpec;
@@ -91,6 +92,12 @@ public final class CommandTree {
             "restore");
 
     private static final String OVERVIEW = "overview";
+
+    static {
+        // picocli would search all jars for Groovy, and prepare converters that no option uses.
+        System.setProperty("picocli.disable.closures", "true");
+        System.setProperty("picocli.converters.excludes", "java.(sql|time).*");
+    }
 
     static {
         GROUPS.put(
@@ -166,12 +173,28 @@ public final class CommandTree {
         }
         configure(line);
         if (given == null) { // only the whole tree is ever printed
-            usage.sectionMap().put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST_HEADING, help -> "");
-            usage.sectionMap().put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, CommandTree::groups);
-            usage.sectionMap().put(OVERVIEW, CommandTree::overview);
+            usage.sectionMap().put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST_HEADING, Section.EMPTY);
+            usage.sectionMap().put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, Section.ALL_COMMANDS);
+            usage.sectionMap().put(OVERVIEW, Section.EVERYDAY_COMMANDS);
             usage.sectionKeys(List.of(OVERVIEW));
         }
         return line;
+    }
+
+    /** No lambdas: one would keep this interface out of the class-data archive, and with it picocli's own sections. */
+    private enum Section implements IHelpSectionRenderer {
+        EMPTY,
+        ALL_COMMANDS,
+        EVERYDAY_COMMANDS;
+
+        @Override
+        public String render(Help help) {
+            return switch (this) {
+                case EMPTY -> "";
+                case ALL_COMMANDS -> groups(help);
+                case EVERYDAY_COMMANDS -> overview(help);
+            };
+        }
     }
 
     /** Lets the help of the whole tree show every command, option and setting. */

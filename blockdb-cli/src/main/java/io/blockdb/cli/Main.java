@@ -22,6 +22,7 @@ public final class Main {
 
     /** Runs one command and ends the process with its exit code. */
     public static void main(String[] args) {
+        Preloader.start(args);
         disableLogging();
         Streams streams = new Streams(
                 new BufferedInputStream(new FileInputStream(FileDescriptor.in)),
@@ -44,10 +45,11 @@ public final class Main {
     }
 
     /**
-     * Standard output is for results, and standard error for messages to the user. So the class path has no provider of SLF4J,
-     * and this hides its warning about that. Naming a silent provider instead would load the slow {@code java.util.Formatter}.
+     * Standard output is for results, and standard error for messages to the user. So SLF4J gets its silent
+     * provider. Without that name it would open every jar in search of one.
      */
     private static void disableLogging() {
+        System.getProperties().putIfAbsent("slf4j.provider", "org.slf4j.helpers.NOP_FallbackServiceProvider");
         System.getProperties().putIfAbsent("slf4j.internal.verbosity", "ERROR");
     }
 

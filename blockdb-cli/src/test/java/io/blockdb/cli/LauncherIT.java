@@ -13,6 +13,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -267,6 +269,35 @@ final class LauncherIT {
     void startsFromTheClassDataArchiveThatTheBuildHasMade() throws Exception {
         assertTrue(loadedFrom(DISTRIBUTION).contains("shared objects file"));
         assertFalse(loadedFrom(copy(temp.resolve("moved"))).contains("shared objects file"), "it does not fit there");
+    }
+
+    @Test
+    void aGetLeavesChronicleToScans() throws Exception {
+        Path rows = Files.writeString(temp.resolve("rows.csv"), "key,value\n" + rows(200));
+        classesOf("--memtable-size", "4KB", "import", rows.toString());
+
+        String get = classesOf("get", "key-17");
+        assertTrue(get.contains(" io.blockdb.sstable.SstableFrameReader "), "it reads a file of the index");
+        assertFalse(get.contains(" net.openhft."), "Chronicle");
+        assertTrue(classesOf("scan").contains(" net.openhft.chronicle.bytes.MappedBytesStore "));
+    }
+
+    private static String rows(int count) {
+        return IntStream.range(0, count)
+                .mapToObj(number -> "key-" + number + ",a value of some length\n")
+                .collect(Collectors.joining());
+    }
+
+    /** Runs a command on one database, and returns the JVM's log of its classes. */
+    private String classesOf(String... command) throws Exception {
+        Path log = temp.resolve(command[0].replace("-", "") + ".log");
+        Map<String, String> environment = new HashMap<>(environment());
+        environment.put("BLOCKDB_JAVA_OPTS", "-Xlog:class+load=info:file=" + log);
+        environment.put("BLOCKDB_DATA_DIR", temp.resolve("data").toString());
+        Stream<String> words = Stream.concat(Stream.of(launcher(DISTRIBUTION).toString()), Stream.of(command));
+        Outcome outcome = run(environment, words.toArray(String[]::new));
+        assertEquals(0, outcome.exit, outcome.err);
+        return Files.readString(log);
     }
 
     @Test

@@ -21,7 +21,12 @@ public record Environment(FileSystem fileSystem, Clock clock, Randomness randomn
      * (docs/clocks.md).
      */
     public static Environment system() {
-        return new Environment(new DiskFileSystem(), ProcessClock.SYSTEM, new SecureRandom()::nextBytes);
+        return new Environment(new DiskFileSystem(), ProcessClock.SYSTEM, bytes -> Secure.RANDOM.nextBytes(bytes));
+    }
+
+    /** The first use initializes it, so a command that only reads does not wait for the JDK's security providers. */
+    private static final class Secure {
+        static final SecureRandom RANDOM = new SecureRandom();
     }
 
     /** A copy with other files. */

@@ -15,13 +15,17 @@ import org.slf4j.LoggerFactory;
  * attempt would log errors and stack traces. Other obstacles (a JVM without Unsafe, a missing jar) show up at the first
  * file.
  *
+ * <p>The system property {@code blockdb.chronicle=false} chooses the JDK. That suits a process that reads a few keys and
+ * ends, because Chronicle takes long to start.
+ *
  * <p>Threading: any thread.
  */
 final class FileMapper {
     private static final Logger LOG = LoggerFactory.getLogger(DiskFileSystem.class);
 
     /** Whether Chronicle works, as far as is known. Changes at most once, from true to false. */
-    private static volatile boolean chronicle = isOpenToChronicle();
+    private static volatile boolean chronicle =
+            !"false".equals(System.getProperty("blockdb.chronicle")) && isOpenToChronicle();
 
     /** Always 0, but the compiler cannot know that. */
     private static volatile int zero;

@@ -60,7 +60,7 @@ public final class ConnectionSettings {
                     "verify or backup, waits without a limit.");
 
     /** The variable that replaces {@code --url}. */
-    static final String URL_VARIABLE = "BLOCKDB_URL";
+    public static final String URL_VARIABLE = "BLOCKDB_URL";
 
     @Option(
             names = "--url",

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>The separator is added to the page builder of level 1. When an index page is full, its separator is added to
  *       the level above.
  *   <li>{@link #finish} ends the open pages from the lowest level up. The single page at the top is the root. Then it
- *       writes the filter, the properties and the footer, and syncs once.
+ *       writes the filter, the properties and the footer, and syncs the file ({@link IncrementalSyncFile}).
  * </ol>
  *
  * <p>If the writer was not finished, {@link #close} deletes the file. After an {@link IOException} only {@link #close}
@@ -83,7 +83,7 @@ public final class SstableWriter implements Closeable {
         this.fileNumber = fileNumber;
         this.options = options;
         this.data = new PageBuilder(options.pageSize(), options.restartInterval());
-        this.file = fileSystem.create(path);
+        this.file = new IncrementalSyncFile(fileSystem.create(path));
         this.frames = new SstableFrameWriter(file, fileNumber);
     }
 

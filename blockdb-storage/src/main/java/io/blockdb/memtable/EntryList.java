@@ -139,10 +139,25 @@ final class EntryList {
 
     /** Marks those of some keys that have an entry. Only the writer may call this. */
     void markPresent(byte[][] keys, boolean[] present) {
-        prefetched = newest.prefetch(hashes(keys));
+        int[] hashes = hashes(keys);
+        prefetched = newest.prefetch(hashes);
         for (int i = 0; i < keys.length; i++) {
-            present[i] |= newest(keys[i]) != NONE;
+            present[i] |= (mayBeInTail(keys[i])
+                            ? searchNewest(keys[i])
+                            : newest.newest(hashes[i], keys[i], 0, keys[i].length))
+                    != NONE;
         }
+    }
+
+    EntryPrefetcher prefetcher() {
+        return new EntryPrefetcher(this, levels);
+    }
+
+    /** Reads the first and the last word of a node. The caller must keep the result, or the compiler drops the reads. */
+    long touch(int node) {
+        long[] slab = arena.slabOf(node);
+        int at = Arena.indexOf(node);
+        return slab[at] + slab[at + KEY_REST - 2 + KeyAsLongs.count((char) slab[at + VALUE])];
     }
 
     private static int[] hashes(byte[][] keys) {
@@ -153,10 +168,18 @@ final class EntryList {
 
     /** The node of a key with the highest sequence number, or {@link #NONE}. Any thread may call this. */
     private int newest(byte[] key) {
+        return mayBeInTail(key)
+                ? searchNewest(key)
+                : newest.newest(KeyHashTable.hash(key, 0, key.length), key, 0, key.length);
+    }
+
+    private boolean mayBeInTail(byte[] key) {
         int unhashed = tail.getAcquire();
-        if (unhashed == NONE || compare(unhashed, key, 0, key.length, -1) > 0) {
-            return newest.newest(KeyHashTable.hash(key, 0, key.length), key, 0, key.length);
-        }
+        return unhashed != NONE && compare(unhashed, key, 0, key.length, -1) <= 0;
+    }
+
+    /** As {@link #newest}, without the hash table. */
+    private int searchNewest(byte[] key) {
         if (isBefore(last(), key, 0, key.length, Long.MAX_VALUE)) {
             return NONE;
         }

@@ -129,6 +129,11 @@ public final class Memtable {
         return new EntryListCursor(this, table);
     }
 
+    /** Makes a cursor over all entries of a table faster. The table must be one of {@link #tables}. */
+    public EntryPrefetcher prefetcher(TableName table) {
+        return Objects.requireNonNull(lists.get(table)).prefetcher();
+    }
+
     /** The tables that have entries, sorted by bytes, in a new list. Any thread may call this. */
     public List<TableName> tables() {
         List<TableName> tables = new ArrayList<>(lists.keySet());

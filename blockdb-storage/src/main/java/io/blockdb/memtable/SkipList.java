@@ -38,7 +38,10 @@ final class SkipList {
     private static final int FIRST = 2;
 
     /** The most entries of a node. */
-    private static final int WIDTH = 128;
+    static final int WIDTH = 128;
+
+    /** The number of the first node of level 0. */
+    static final int FIRST_NODE = 1;
 
     /** About one of this many entries of a level is also on the next one. */
     private static final int ONE_IN = 24;
@@ -68,7 +71,7 @@ final class SkipList {
 
     // ---- Used by the writer.
 
-    private int count = 1;
+    private int count = FIRST_NODE;
 
     /** The last node of level 0. */
     private int last;
@@ -178,6 +181,22 @@ final class SkipList {
             bytes = (bytes << Byte.SIZE) | (i < length ? key[offset + i] & 0xff : 0);
         }
         return bytes ^ Integer.MIN_VALUE;
+    }
+
+    /** Copies the entries of a node of level 0 to an array from an index on. Returns the index after them. */
+    int copyEntries(int number, int[] target, int at) {
+        long[] node = node(number);
+        for (int i = FIRST; i < node.length; i++) {
+            if ((int) node[i] != EntryList.NONE) {
+                target[at++] = (int) node[i];
+            }
+        }
+        return at;
+    }
+
+    /** The number of the next node of the same level, or 0. */
+    int nodeAfter(int number) {
+        return Math.abs((int) node(number)[LINK]);
     }
 
     // ---- Writing

@@ -9,13 +9,16 @@ import java.util.concurrent.locks.LockSupport;
 record Quiet(BlockDb db) {
     private static final long PATIENCE_NANOS = 60_000_000_000L;
 
-    /** Returns when nothing is left to flush, erase or compact, or when that work keeps failing. */
+    /** Returns when nothing is left to flush, erase, compact or delete, or when that work keeps failing. */
     void await() {
         LsmIndex index = db.engine().state().index();
         long begin = System.nanoTime();
         while (index.failure() == null
                 && !isHeldUp()
-                && !(index.state().frozen().isEmpty() && index.erasures().due(1).length == 0 && maintenanceRests())) {
+                && !(index.state().frozen().isEmpty()
+                        && index.erasures().due(1).length == 0
+                        && !index.sstables().hasUnused()
+                        && maintenanceRests())) {
             assertTrue(System.nanoTime() - begin < PATIENCE_NANOS, "flushing and compacting takes for ever");
             LockSupport.parkNanos(50_000);
         }

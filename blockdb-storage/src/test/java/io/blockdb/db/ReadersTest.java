@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -118,10 +119,20 @@ class ReadersTest {
             // A compaction releases its input a moment after it has left the live files.
             new Quiet(db).await();
             pinned.removeAll(live(db));
+            Set<String> deleters = ConcurrentHashMap.newKeySet();
+            fileSystem.failWhen((operation, path, number) -> {
+                if (operation == MemoryFileSystem.Operation.DELETE
+                        && path.toString().endsWith(".sst")) {
+                    deleters.add(Thread.currentThread().getName());
+                }
+                return false;
+            });
             cursor.close();
             cursor.close();
+            new Quiet(db).await();
             pinned.retainAll(sstables());
             assertEquals(Set.of(), pinned, "files that nobody reads any more");
+            assertEquals(Set.of("blockdb-maintenance"), deleters, "no reader waits for a deletion");
             assertThrows(IllegalStateException.class, cursor::next);
         }
         fileSystem.assertNoOpenFiles();

@@ -26,10 +26,8 @@ import io.blockdb.manifest.IndexVersion;
 import io.blockdb.manifest.Manifest;
 import io.blockdb.manifest.SstableInfo;
 import io.blockdb.sstable.SharedSstable;
-import io.blockdb.sstable.SstableFormat;
 import io.blockdb.sstable.SstableOptions;
 import io.blockdb.sstable.SstableSummary;
-import io.blockdb.sstable.SstableWriter;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -54,7 +52,7 @@ import org.slf4j.LoggerFactory;
  * <li>Flushing comes before compaction. A memtable becomes an SSTable of level 0, table by table and key by key.
  * <li>The ledger is synced up to the newest flushed entry before the manifest records that the index contains it.
  * <li>The manifest is replaced. Then readers get the new version, and files that only older versions use are deleted
- *   after their last reader.
+ *   after their last reader. That is done here, also if the reader ends later.
  * </ol>
  *
  * <p>Work that fails is retried as a whole ({@link Duty}), with new files. Nothing reads a file whose write or sync
@@ -182,6 +180,7 @@ public final class IndexMaintenance {
     public void start() {
         Duty.start("maintenance", shared, duties());
         index.onWork(flushing::wake);
+        index.sstables().deleteInBackground(flushing::wake);
         index.erasures().onGathered(erasing::wake);
         ledger.tree().onRepairNeeded(mending::wake);
         flushing.wake();
@@ -196,6 +195,7 @@ public final class IndexMaintenance {
         stopping = true;
         duties().forEach(Duty::cancel);
         flushing.stop();
+        index.sstables().deleteUnused();
         if (index.damage() != null) {
             discardIndex();
         }
@@ -262,6 +262,7 @@ public final class IndexMaintenance {
     }
 
     private boolean flushOldest() throws IOException {
+        index.sstables().deleteUnused();
         index.writeStalls().flushBegins();
         IndexState.FrozenMemtable oldest = index.state().oldest();
         if (oldest != null) {
@@ -320,7 +321,8 @@ public final class IndexMaintenance {
             try (SharedSstable shared = index.acquire(file);
                     EntryCursor cursor = shared.table().cursor()) {
                 for (boolean there = cursor.first(); there; there = cursor.next()) {
-                    long expiresAt = expiresAt(cursor);
+                    long expiresAt =
+                            IndexValue.expiresAt(cursor.valueArray(), cursor.valueOffset(), cursor.valueLength());
                     if (expiresAt != 0) {
                         expiries.add(
                                 TableName.ofIndexKey(cursor.keyArray(), cursor.keyOffset(), cursor.keyLength()),
@@ -335,10 +337,6 @@ public final class IndexMaintenance {
             read.add(file);
         }
         return StepResult.MORE;
-    }
-
-    private static long expiresAt(EntryCursor entry) throws CorruptionException {
-        return IndexValue.expiresAt(entry.valueArray(), entry.valueOffset(), entry.valueLength());
     }
 
     private boolean isReadOften(IndexVersion of) {
@@ -527,7 +525,7 @@ public final class IndexMaintenance {
         long number = newFileNumber();
         ExpiryIndex known = version.expiries();
         ExpiryIndex expiries = known == null ? new ExpiryIndex() : known.copy();
-        SstableSummary summary = write(frozen, number, expiries);
+        SstableSummary summary = MemtableWriter.write(frozen.memtable(), fileSystem, root, number, expiries);
         IndexVersion flushed =
                 version.afterFlush(List.of(CompactionJob.info(summary, 0)), ledger.ledgerId(), frozen.reached());
         // The next open then need not search the flushed entries for pending erasures.
@@ -539,33 +537,6 @@ public final class IndexMaintenance {
         timings.record(Timings.Stage.FLUSH, begin);
     }
 
-    private SstableSummary write(IndexState.FrozenMemtable frozen, long number, ExpiryIndex expiries)
-            throws IOException {
-        try (SstableWriter writer =
-                new SstableWriter(fileSystem, SstableFormat.path(root, number), number, SstableOptions.ofLevel(0))) {
-            for (TableName table : frozen.memtable().tables()) {
-                try (EntryCursor cursor = frozen.memtable().cursor(table)) {
-                    for (boolean there = cursor.first(); there; there = cursor.next()) {
-                        byte[] key = table.indexKey(cursor.keyArray(), cursor.keyOffset(), cursor.keyLength());
-                        writer.add(
-                                key,
-                                0,
-                                key.length,
-                                cursor.sequence(),
-                                cursor.valueArray(),
-                                cursor.valueOffset(),
-                                cursor.valueLength());
-                        long expiresAt = expiresAt(cursor);
-                        if (expiresAt != 0) {
-                            expiries.add(table, cursor.sequence(), expiresAt);
-                        }
-                    }
-                }
-            }
-            return writer.finish();
-        }
-    }
-
     private void commit(IndexVersion next, IndexState.@Nullable FrozenMemtable flushed) throws IOException {
         Set<Long> added = fileNumbers(next);
         added.removeAll(fileNumbers(version));
@@ -575,6 +546,7 @@ public final class IndexMaintenance {
         version = next;
         index.install(version, flushed);
         reportBacklog();
+        index.sstables().deleteUnused();
         doubtful.removeAll(added);
         doubtful.forEach(index.sstables()::deleteFile);
         doubtful.clear();

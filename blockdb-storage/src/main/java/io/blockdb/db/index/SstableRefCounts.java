@@ -14,14 +14,20 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Counts the versions of an {@link LsmIndex} that use each SSTable, and deletes a file after the last of them. Beside a
  * writer in another process it also keeps the files open.
+ *
+ * <p>The last user of a version may be any reader, or the committer while it looks up a key. Deleting the inputs of a compaction
+ * can take hundreds of milliseconds. So they leave that to the background, if the index has one ({@link #deleteInBackground}).
  *
  * <p>Threading: any thread.
  */
@@ -44,9 +50,40 @@ public final class SstableRefCounts {
     @GuardedBy("this")
     private boolean closed;
 
+    /** The files that wait for {@link #deleteUnused}. */
+    private final Queue<Long> deletions = new ConcurrentLinkedQueue<>();
+
+    /** Null if the last user of a file deletes it. */
+    private volatile @Nullable Runnable wakeDeleter;
+
     SstableRefCounts(SstableCache cache, LongConsumer deleteFile) {
         this.cache = cache;
         this.deleteFile = deleteFile;
+    }
+
+    /**
+     * From now on, only {@link #deleteUnused} deletes the files that no version has.
+     *
+     * @param wake called when there are such files
+     */
+    void deleteInBackground(Runnable wake) {
+        wakeDeleter = wake;
+    }
+
+    /** Whether files wait for {@link #deleteUnused}. */
+    public boolean hasUnused() {
+        return !deletions.isEmpty();
+    }
+
+    /** Closes and deletes the files that no version has any more. One thread at a time may call this. */
+    void deleteUnused() {
+        while (hasUnused()) {
+            try {
+                drop(deletions.element());
+            } finally {
+                deletions.remove();
+            }
+        }
     }
 
     /** Counts a version as a user of its files until it is retired and has no readers. */
@@ -138,9 +175,16 @@ public final class SstableRefCounts {
             }
         }
         free.forEach(SharedSstable::close);
-        for (long file : unused) {
-            cache.drop(file, () -> deleteFile.accept(file));
+        Runnable wake = wakeDeleter;
+        if (wake == null) {
+            unused.forEach(this::drop);
+        } else if (deletions.addAll(unused)) {
+            wake.run();
         }
+    }
+
+    private void drop(long file) {
+        cache.drop(file, () -> deleteFile.accept(file));
     }
 
     /** Deletes an SSTable that no reader has seen. */

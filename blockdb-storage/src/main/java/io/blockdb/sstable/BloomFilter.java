@@ -65,13 +65,18 @@ final class BloomFilter {
         return true;
     }
 
-    /** 1 if the first two bits of a key are set, else 0. It has no branch, so the processor need not wait for the chunk. */
-    static int firstBits(byte[] chunk, int block, long hash) {
-        int base = block % FILTER_BLOCKS_PER_CHUNK * FILTER_BLOCK_LENGTH;
+    /** The numbers of a key's first two bits in its chunk, one in each half of the result. */
+    static int firstBits(int block, long hash) {
+        int base = block % FILTER_BLOCKS_PER_CHUNK * BLOCK_BITS;
         int bits = (int) mix(hash);
-        return (chunk[base + ((bits >>> 3) & 63)] >> (bits & 7))
-                & (chunk[base + ((bits >>> 12) & 63)] >> ((bits >>> 9) & 7))
-                & 1;
+        return (base + (bits & (BLOCK_BITS - 1))) | (base + ((bits >>> 9) & (BLOCK_BITS - 1))) << Character.SIZE;
+    }
+
+    /** 1 if both {@link #firstBits} are set, else 0. It has no branch, so the processor need not wait for the chunk. */
+    static int areSet(byte[] chunk, int firstBits) {
+        int one = (char) firstBits;
+        int other = firstBits >>> Character.SIZE;
+        return (chunk[one >>> 3] >> (one & 7)) & (chunk[other >>> 3] >> (other & 7)) & 1;
     }
 
     /** The finalizer of MurmurHash3 (public domain, Austin Appleby). */

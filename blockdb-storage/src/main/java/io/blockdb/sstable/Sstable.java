@@ -228,22 +228,25 @@ public final class Sstable implements Closeable {
     public void markPossible(long[] hashes, int[] numbers, boolean[] possible) throws IOException {
         int blocks = metadata.filterBlocks();
         int[] chunkNumbers = new int[numbers.length];
-        for (int i = 0; i < numbers.length; i++) {
-            chunkNumbers[i] = BloomFilter.block(hashes[numbers[i]], blocks) / FILTER_BLOCKS_PER_CHUNK;
-        }
-        byte[][] chunks = cache.bytesOf(filter, chunkNumbers);
         int[] firstBits = new int[numbers.length];
         for (int i = 0; i < numbers.length; i++) {
             long hash = hashes[numbers[i]];
-            firstBits[i] =
-                    chunks[i] == null ? 1 : BloomFilter.firstBits(chunks[i], BloomFilter.block(hash, blocks), hash);
+            int block = BloomFilter.block(hash, blocks);
+            chunkNumbers[i] = block / FILTER_BLOCKS_PER_CHUNK;
+            firstBits[i] = BloomFilter.firstBits(block, hash);
+        }
+        byte[][] chunks = cache.bytesOf(filter, chunkNumbers);
+        // This loop has the cache misses. The fewer instructions it has, the more of them the processor awaits at once.
+        byte[] passed = new byte[numbers.length];
+        for (int i = 0; i < numbers.length; i++) {
+            passed[i] = (byte) (chunks[i] == null ? 1 : BloomFilter.areSet(chunks[i], firstBits[i]));
         }
         for (int i = 0; i < numbers.length; i++) {
-            long hash = hashes[numbers[i]];
-            int block = BloomFilter.block(hash, blocks);
-            if (firstBits[i] != 0
-                    && BloomFilter.mayContain(chunks[i] == null ? filterChunk(block) : chunks[i], block, hash)) {
-                possible[numbers[i]] = true;
+            if (passed[i] != 0) {
+                long hash = hashes[numbers[i]];
+                int block = BloomFilter.block(hash, blocks);
+                possible[numbers[i]] |=
+                        BloomFilter.mayContain(chunks[i] == null ? filterChunk(block) : chunks[i], block, hash);
             }
         }
     }

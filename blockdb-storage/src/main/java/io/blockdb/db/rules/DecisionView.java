@@ -29,7 +29,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -182,22 +181,34 @@ public final class DecisionView {
 
     /** The numbers of the puts to a table whose keys are certainly not in the index. */
     BitSet notIndexed(TableName table, List<Operation> operations) {
-        int[] puts = IntStream.range(0, operations.size())
-                .filter(i -> operations.get(i) instanceof Operation.Put put
-                        && put.table().equals(table))
-                .toArray();
         BitSet absent = new BitSet(operations.size());
-        for (int from = 0; from < puts.length; from += AbsentKeyFilter.KEYS_MAX) {
-            byte[][] keys = new byte[Math.min(AbsentKeyFilter.KEYS_MAX, puts.length - from)][];
-            for (int i = 0; i < keys.length; i++) {
-                keys[i] = ((Operation.Put) operations.get(puts[from + i])).key();
-            }
-            boolean[] possible = AbsentKeyFilter.mayHave(index, table, keys);
-            for (int i = 0; i < keys.length; i++) {
-                absent.set(puts[from + i], !possible[i]);
+        for (int from = 0; from < operations.size(); from += AbsentKeyFilter.KEYS_MAX) {
+            int[] puts = putsTo(table, operations, from, Math.min(operations.size(), from + AbsentKeyFilter.KEYS_MAX));
+            if (puts.length > 0) {
+                byte[][] keys = new byte[puts.length][];
+                Arrays.setAll(keys, i -> ((Operation.Put) operations.get(puts[i])).key());
+                markAbsent(puts, AbsentKeyFilter.mayHave(index, table, keys), absent);
             }
         }
         return absent;
+    }
+
+    /** The numbers of the puts to a table among the operations {@code [from, to)}. */
+    private static int[] putsTo(TableName table, List<Operation> operations, int from, int to) {
+        int[] numbers = new int[to - from];
+        int count = 0;
+        for (int i = from; i < to; i++) {
+            if (operations.get(i) instanceof Operation.Put put && put.table().equals(table)) {
+                numbers[count++] = i;
+            }
+        }
+        return Arrays.copyOf(numbers, count);
+    }
+
+    private static void markAbsent(int[] puts, boolean[] possible, BitSet absent) {
+        for (int i = 0; i < puts.length; i++) {
+            absent.set(puts[i], !possible[i]);
+        }
     }
 
     /** The keys of a range in the index, without the planned ones. The caller closes the walk. */

@@ -28,8 +28,12 @@ public final class LongEnginePart extends Part {
     public static final String LATER_GETS = "gets ten seconds later";
     public static final String SPACE = "bytes on disk for a record";
     public static final String VERSIONED = "BlockDB";
-    public static final String WRITE_ONCE = "BlockDB, default table";
     public static final String ROCKSDB = "RocksDB";
+
+    /** Ends the name of each system that loads the write-once table. */
+    public static final String DEFAULT_TABLE = ", default table";
+
+    public static final String WRITE_ONCE = VERSIONED + DEFAULT_TABLE;
 
     private static final List<String> JVM = List.of("-Xmx512m", "-XX:+UseG1GC", "-XX:+ExitOnOutOfMemoryError");
 
@@ -46,6 +50,11 @@ public final class LongEnginePart extends Part {
 
     @Option(names = "--baseline", description = "The directory of another distribution, which also runs the load.")
     private @Nullable Path baseline;
+
+    @Option(
+            names = "--default-table",
+            description = "Only loads the default table and RocksDB, without gets and mixes.")
+    private boolean onlyDefaultTable;
 
     private final List<Path> baselineJars = new ArrayList<>();
 
@@ -69,7 +78,7 @@ public final class LongEnginePart extends Part {
     @Override
     protected void measure() throws Exception {
         entries = (int) scaled(entries, 20_000);
-        seconds = scaled(seconds, 0.3);
+        seconds = onlyDefaultTable ? 0 : scaled(seconds, 0.3);
         fact("rocksdbjni", Child.versions().getOrDefault("rocksdbjni", "unknown"));
         fact("entries", String.format(Locale.ROOT, "%,d", entries));
         fact("each mix", seconds + " s");
@@ -80,7 +89,12 @@ public final class LongEnginePart extends Part {
                 new Contender(VERSIONED, List.of(), seconds),
                 new Contender(WRITE_ONCE, List.of(), 0)));
         if (baseline != null) {
-            all.add(1, new Contender("baseline " + baseline.toRealPath().getFileName(), baselineJars, 0));
+            String name = "baseline " + baseline.toRealPath().getFileName();
+            all.add(1, new Contender(name, baselineJars, 0));
+            all.add(new Contender(name + DEFAULT_TABLE, baselineJars, 0));
+        }
+        if (onlyDefaultTable) {
+            all.removeIf(each -> !each.system.equals(ROCKSDB) && !each.system.endsWith(DEFAULT_TABLE));
         }
         rounds(1, round -> {
             for (Contender each : turns(all, round)) {
@@ -98,7 +112,7 @@ public final class LongEnginePart extends Part {
                 "--system=" + system,
                 "--round=" + round,
                 "--entries=" + entries,
-                "--get-seconds=" + scaled(5, 0.1),
+                "--get-seconds=" + (onlyDefaultTable ? 0 : scaled(5, 0.1)),
                 "--mix-seconds=" + mixSeconds);
         Child.sync();
         Process worker = new ProcessBuilder(Child.command(jars, false, flags, arguments))

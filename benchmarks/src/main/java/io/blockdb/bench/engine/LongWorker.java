@@ -44,9 +44,11 @@ public final class LongWorker implements Callable<Integer> {
         AuditTable table = new AuditTable(entries);
         try (RangeEngine engine = open()) {
             load(table, engine);
-            for (String row :
-                    List.of(LongEnginePart.FIRST_GETS, "gets five seconds later", LongEnginePart.LATER_GETS)) {
-                print(row, repeat(getSeconds, () -> table.getAny(engine)).figures(), List.of());
+            if (getSeconds > 0) {
+                for (String row :
+                        List.of(LongEnginePart.FIRST_GETS, "gets five seconds later", LongEnginePart.LATER_GETS)) {
+                    print(row, repeat(getSeconds, () -> table.getAny(engine)).figures(), List.of());
+                }
             }
         }
         print(
@@ -72,7 +74,7 @@ public final class LongWorker implements Callable<Integer> {
                 : new BlockDbEngine(
                         directory,
                         Options.defaults().withWalSyncIntervalMillis(rival.syncMillis()),
-                        system.equals(LongEnginePart.WRITE_ONCE));
+                        system.endsWith(LongEnginePart.DEFAULT_TABLE));
     }
 
     private void load(AuditTable table, Engine engine) throws Exception {

@@ -24,11 +24,9 @@ record LongTables(Results engine, Results cluster) {
             return figure == Figure.MICROS ? Figures.time(median) : Figures.number(median);
         }
 
-        /** Above 1 if BlockDB is better. */
-        String gain(String rival) {
-            Spread ratio = figure == Figure.PER_SECOND
-                    ? row.ratio(VERSIONED, rival, figure)
-                    : row.ratio(rival, VERSIONED, figure);
+        /** Above 1 if {@code own} is better. */
+        String gain(String own, String rival) {
+            Spread ratio = figure == Figure.PER_SECOND ? row.ratio(own, rival, figure) : row.ratio(rival, own, figure);
             return ratio.text(Figures::ratio);
         }
     }
@@ -48,6 +46,7 @@ record LongTables(Results engine, Results cluster) {
         tables.put("long-engine-run", Tables.run(engine));
         tables.put("long-engine-summary", compare(all, pair) + Tables.origin(Map.of("engine", engine)));
         tables.put("long-load", compare(load, engines()));
+        tables.put("long-default-table", compare(load.subList(0, 2), defaultTables()));
         tables.put("long-mixes", latencies(mixes().toList(), pair).text());
         tables.put("long-cluster-run", Tables.run(cluster));
         tables.put("long-cluster", puts(ServersPart.BESIDE_ETCD));
@@ -86,21 +85,35 @@ record LongTables(Results engine, Results cluster) {
         return Stream.of(Mix.values()).map(mix -> row(mix.title()));
     }
 
-    /** The usual systems, and the baseline if there is one. */
-    private List<String> engines() {
+    /** The default table, RocksDB, and the baseline's default table if there is one. */
+    private List<String> defaultTables() {
         return Stream.concat(
-                        Stream.of(VERSIONED, ROCKSDB, LongEnginePart.WRITE_ONCE),
-                        row(LongEnginePart.LOAD).systems().stream())
+                        Stream.of(LongEnginePart.WRITE_ONCE, ROCKSDB),
+                        row(LongEnginePart.LOAD).systems().stream().filter(LongTables::isDefaultTable))
                 .distinct()
                 .toList();
     }
 
+    private static boolean isDefaultTable(String system) {
+        return system.endsWith(LongEnginePart.DEFAULT_TABLE);
+    }
+
+    /** The usual systems, and the baseline's versioned table if there is one. */
+    private List<String> engines() {
+        return Stream.concat(
+                        Stream.of(VERSIONED, ROCKSDB, LongEnginePart.WRITE_ONCE),
+                        row(LongEnginePart.LOAD).systems().stream().filter(system -> !isDefaultTable(system)))
+                .distinct()
+                .toList();
+    }
+
+    /** The ratios compare the first system with the others that are not this build. */
     private String compare(List<Line> lines, List<String> systems) {
         Table<Line> table = new Table<>(engine.samples().isEmpty() ? List.of() : lines, line -> line.row.title());
         systems.forEach(system -> table.column(system, line -> line.cell(system)));
         systems.stream()
                 .filter(system -> !system.equals(VERSIONED) && !system.equals(LongEnginePart.WRITE_ONCE))
-                .forEach(rival -> table.column("to " + rival, line -> line.gain(rival)));
+                .forEach(rival -> table.column("to " + rival, line -> line.gain(systems.get(0), rival)));
         return table.text();
     }
 

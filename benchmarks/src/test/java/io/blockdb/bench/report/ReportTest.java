@@ -95,6 +95,27 @@ class ReportTest {
     }
 
     @Test
+    void theDefaultTableIsComparedWithThatOfTheBaseline() throws IOException {
+        save(
+                "long-engine",
+                "new",
+                load("BlockDB", 600),
+                load("RocksDB", 150),
+                load("baseline 1", 500),
+                load("BlockDB, default table", 300),
+                load("baseline 1, default table", 200));
+
+        String pages = report();
+
+        assertTrue(pages.contains("| puts in batches of 1,000 | 300 | 150 | 200 | 2.00 | 1.50 |\n"), pages);
+        assertTrue(pages.contains("| puts in batches of 1,000 | 600 | 150 | 300 | 500 | 4.00 | 1.20 |\n"), pages);
+    }
+
+    private static Sample load(String system, double rate) {
+        return new Sample(LongEnginePart.GROUP, LongEnginePart.LOAD, system, 1, Map.of(Figure.PER_SECOND, rate));
+    }
+
+    @Test
     void theLongRunFillsTheReadmeAndThePlots() throws IOException {
         List<Point> stall = List.of(new Point(600, 1000), new Point(0, 0), new Point(300, 1_000_000));
         String group = LongEnginePart.GROUP;

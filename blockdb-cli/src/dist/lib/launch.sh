@@ -202,8 +202,8 @@ java_flags() {
             # With its default limits for inlining, the JIT compiler keeps a processor busy for a long time after a start.
             prefer -XX:FreqInlineSize=100 -XX:InlineSmallCode=1000 -XX:MaxInlineLevel=9
             # What survives one collection is mostly the memtable and the Raft log, so copying it again only lengthens the
-            # pauses. The classes need about 70 MB, and each step of growth up to there would start a collection.
-            prefer -XX:MaxTenuringThreshold=1 -XX:MetaspaceSize=96m
+            # pauses.
+            prefer -XX:MaxTenuringThreshold=1
             prefer_huge_pages
             ;;
     esac

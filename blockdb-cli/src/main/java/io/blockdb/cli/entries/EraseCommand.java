@@ -62,7 +62,7 @@ import picocli.CommandLine.Parameters;
             "that have not. Repeat it to check them again.",
             "",
             "Examples:",
-            "  blockdb-cli erase user/7 --table people --sequence 4711 --reason \"requested by the customer\"",
+            "  blockdb-cli erase user/7 --table people --sequence 4711 --reason \"ticket 815\"",
             "  blockdb-cli erase user/7 --table people --revisions all --reason \"request 17\"",
             "  blockdb-cli erase user/7 --table people           lists the sequence numbers of the key",
             "  blockdb-cli erase --list --output csv             all erasures",

@@ -63,7 +63,7 @@ final class SelectionOptions {
     @Option(
             names = "--hash-key",
             paramLabel = "SCHEMA.TABLE",
-            description = "Record an HMAC in place of the table's keys. Choose it before the first copy.")
+            description = "Record an HMAC in place of the table's keys. Choose it before the initial load.")
     private List<String> hashed = new ArrayList<>();
 
     @Option(

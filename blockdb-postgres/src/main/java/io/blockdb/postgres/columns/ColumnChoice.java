@@ -235,7 +235,7 @@ public record ColumnChoice(
         if (hashesKeys() && !secretId.equals(secret.id())) {
             throw new UsageException("the keys of " + table + " are hashed with the secret " + secretId + ", but "
                     + (secret == HashSecret.NONE ? "the command names none" : "--secret-file has " + secret.id())
-                    + ". Give --secret-file with the file of the first copy");
+                    + ". Give --secret-file with the file of the initial load");
         }
     }
 

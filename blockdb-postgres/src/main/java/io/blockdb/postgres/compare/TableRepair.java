@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Ends the doubt of one table while the stream goes on. It writes the differences between rows and records, without a user. The
- * first copy is the repair of an empty table.
+ * initial load is the repair of an empty table.
  *
  * <p>It works in steps, and the stream passes a watermark between two steps. A chunk is read in one step and applied in the
  * next. By then, the stream has applied every change that the chunk has seen. So if a key is still stale, nobody has changed
@@ -106,7 +106,7 @@ public final class TableRepair {
     private long disturbancesAtChunk;
     private long disturbancesAtPass;
 
-    /** If there is none, a stale key has no record, and nothing is left to delete. That keeps a first copy quick. */
+    /** If there is none, a stale key has no record, and nothing is left to delete. That keeps an initial load quick. */
     private boolean hasStaleRecords;
 
     /** Null unless the present pass only looks for an erased row under a new key. */

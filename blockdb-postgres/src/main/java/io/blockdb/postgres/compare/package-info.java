@@ -1,4 +1,4 @@
-/** Compares tables with their records while the stream goes on. That makes the first copy, and ends each doubt. */
+/** Compares tables with their records while the stream goes on. That makes the initial load, and ends each doubt. */
 @NullMarked
 package io.blockdb.postgres.compare;
 

@@ -80,7 +80,7 @@ public record SourceTime(String follower, long micros) {
                     + (next.latest() == 0 ? "" : "; its first is from " + TimeText.of(next.latest())));
         }
         if (then.inDoubt() || next.inDoubt()) {
-            warnings.accept("at that time a table awaited its comparison, after a migration, a gap or a first copy."
+            warnings.accept("at that time a table awaited its comparison, after a migration, a gap or its initial load."
                     + " Its records may differ from the rows of that time");
         }
         if (!then.exact() || !next.exact()) {

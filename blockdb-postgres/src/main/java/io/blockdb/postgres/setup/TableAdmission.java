@@ -49,7 +49,7 @@ import org.jspecify.annotations.Nullable;
  * Adds tables to a follower: those that the command names, those of its schemas, and those that take over the name of a
  * followed one. It checks a table before it publishes it, because PostgreSQL refuses the updates of a published table without a key.
  *
- * <p>An admitted table is in doubt, and its comparison is the first copy. The stream need not stop for that.
+ * <p>An admitted table is in doubt, and its comparison is the initial load. The stream need not stop for that.
  */
 public final class TableAdmission {
 

@@ -5,7 +5,9 @@ import { caughtUp, proving } from "./ledger.js";
 import { expiryTime, parseAt, proveMoment } from "./moment.js";
 import { notesIn, presentOf, rangeOf, textOf } from "./reads.js";
 import { factsOf, Prover } from "./receipts.js";
+import { TailedGet } from "./tails.js";
 import { checkPage, checkState, isAbout, isAboutOneKey, isPresent, parsePage, positionsOf } from "./verifier/state.js";
+import { parseTailed } from "./verifier/tail.js";
 
 /**
  * @import { Entry } from "./entry.js"
@@ -14,14 +16,15 @@ import { checkPage, checkState, isAbout, isAboutOneKey, isPresent, parsePage, po
  * @import { Trust } from "./trust.js"
  * @import { AgedGetOptions, Bytes, Call, HistoryOptions, ProofOptions, Range, ScanOptions, Written } from "./types.js"
  * @import { ProvedPage, Question } from "./verifier/state.js"
+ * @import { ProvedTail } from "./verifier/tail.js"
  * @typedef {Parameters<Prover["complete"]>[0]} Revision
- * @typedef {Pick<Question, "kind" | "key" | "end"> & HistoryOptions} Asked
+ * @typedef {Pick<Question, "kind" | "key" | "end"> & HistoryOptions & {tails?: Map<string, ProvedTail>}} Asked
  */
 
 /**
- * A page as the server has sent it, and what it proves.
+ * A page as the server has sent it, and what it proves. With `receipt`, its revision comes from the tail.
  *
- * @typedef {ProvedPage & { json: string }} Page
+ * @typedef {ProvedPage & { json: string, receipt?: string }} Page
  */
 
 /** With this many transactions whose blocks are not known yet, a write asks for them instead of the next read. */
@@ -45,6 +48,8 @@ export class ProvedReads {
    * @type {Map<string, {begun: number, blocks: number, renewed?: boolean}>}
    */
   #presents = new Map();
+  /** @type {Map<string, ProvedTail>} */
+  #tails = new Map();
 
   /** @param {Trust} trust */
   constructor(trust) {
@@ -86,7 +91,7 @@ export class ProvedReads {
   async get(key, options) {
     const prover = new Prover(this.#trust, options);
     /** @type {Asked} */
-    const asked = { ...options, kind: "key", key: toKey(key) };
+    const asked = { ...options, kind: "key", key: toKey(key), tails: this.#tails };
     const { maxAge } = options;
     /** @type {Revision | undefined} */
     let newest;
@@ -100,7 +105,7 @@ export class ProvedReads {
   }
 
   /**
-   * Now and then a call reads the present. The others demand a state that is at least as new, and wait for no root.
+   * Now and then a call reads the present. The others demand a state that is at least as new, and need no new signature.
    *
    * @param {Prover} prover
    * @param {Asked} asked
@@ -108,7 +113,7 @@ export class ProvedReads {
    * @returns {AsyncGenerator<Revision, void>}
    */
   async *#aged(prover, asked, maxAge) {
-    const { table = "default", kind, key, at, signal } = asked;
+    const { table = "default", kind, key, at, signal, tails } = asked;
     if (!(maxAge >= 0) || at !== undefined) {
       throw new TypeError(`maxAge must be 0 or more milliseconds, and excludes at: found ${maxAge} and ${at}`);
     }
@@ -118,7 +123,7 @@ export class ProvedReads {
     if (known) {
       // One call renews the state after half of the age, so that the others go on meanwhile.
       if (begun - known.begun < (known.renewed ? maxAge : maxAge / 2)) {
-        const pages = pagesOf(prover, ledger, { table, kind, key, atLeast: known.blocks }, { aged: true });
+        const pages = pagesOf(prover, ledger, { table, kind, key, atLeast: known.blocks }, { aged: true, tails });
         return yield* revisionsIn(pages, table, new Map());
       }
       known.renewed = true;
@@ -296,7 +301,7 @@ export class ProvedReads {
    * @param {Prover} prover
    * @param {Asked} asked
    */
-  async #answer(prover, { table = "default", kind, key, end, at, pageSize, signal }) {
+  async #answer(prover, { table = "default", kind, key, end, at, pageSize, signal, tails }) {
     /** @type {Question} */
     const question = { table, kind, key, end };
     await positionsOf(question);
@@ -320,7 +325,7 @@ export class ProvedReads {
     const shards = used.map((ledger) => {
       const height = moment.heights.get(ledger.id);
       const state = height === undefined ? { atLeast: ledger.ownBlocks } : { at: height + 1 };
-      return pagesOf(prover, ledger, { ...question, ...state }, { limit: pageSize });
+      return pagesOf(prover, ledger, { ...question, ...state }, { limit: pageSize, tails });
     });
     return { shards, late, cut: moment.at, question };
   }
@@ -332,10 +337,11 @@ export class ProvedReads {
  * @param {Prover} prover
  * @param {TrustedLedger} ledger
  * @param {Question} question
- * @param {{limit?: number, aged?: boolean}} options with `aged`, any state of the question's `atLeast` will do
+ * @param {{limit?: number, aged?: boolean} & Pick<Asked, "tails">} options with `aged`, any state of the question's `atLeast`
+ *   will do. With `tails`, the present of a key may come with a tail
  * @returns {AsyncGenerator<Page>}
  */
-async function* pagesOf(prover, ledger, question, { limit, aged }) {
+async function* pagesOf(prover, ledger, question, { limit, aged, tails }) {
   const { trust, signal } = prover;
   const { signers, threshold, shard } = ledger;
   const shards = (await trust.ledgers(signal)).length;
@@ -346,21 +352,32 @@ async function* pagesOf(prover, ledger, question, { limit, aged }) {
     const before = aged || previous || question.at !== undefined ? undefined : await ledger.remembered();
     const { path, query } = pageCall(question, previous, limit);
     const at_least = aged ? question.atLeast : undefined;
-    const call = { path, query: { ...query, at_least, ledger: shards > 1 ? ledger.id : undefined, cosigned }, signal };
-    const [json, page] = await trust.http.send(call, (text) => /** @type {const} */ ([text, parsePage(text)]));
-    const { checkpoint } = page.receipt;
-    await ledger.checkSigned(checkpoint, json);
+    const get = tails && question.at === undefined ? new TailedGet(tails, ledger, question.table) : undefined;
+    const more = { at_least, ledger: shards > 1 ? ledger.id : undefined, cosigned, _tail: get?.parameter };
+    const { page, tail, json } = await trust.http.send({ path, query: { ...query, ...more }, signal }, (json) => ({
+      json,
+      ...(get ? parseTailed(json) : { page: parsePage(json), tail: undefined }),
+    }));
+    const checkpoint = tail?.count ?? page.receipt.checkpoint;
+    for (const signed of new Set([page.receipt.checkpoint, checkpoint])) {
+      await ledger.checkSigned(signed, json);
+    }
     await ledger.checkNotOlder(checkpoint, before, signal);
-    const atLeast = Math.max(question.atLeast ?? 0, before?.size ?? 0);
-    const proved = await proving(checkPage(page, { ...question, atLeast }, previous, signers, threshold), json);
+    const asked = { ...question, atLeast: Math.max(question.atLeast ?? 0, before?.size ?? 0) };
+    const proved =
+      get && tail
+        ? await get.check({ page, tail, json }, asked, signal)
+        : { ...(await proving(checkPage(page, asked, previous, signers, threshold), json)), json };
     if (proved.shard !== shard || proved.shards !== shards) {
       const found = `shard ${proved.shard} of ${proved.shards}`;
       throw new UnprovedError(`the proof must come from shard ${shard} of ${shards}, but is from ${found}`, json);
     }
     await ledger.advance(checkpoint, before, signal);
+    get?.remember();
+    prover.note(ledger, page.receipt.checkpoint);
     prover.note(ledger, checkpoint);
     prover.verdict.heights.set(ledger.id, proved.at - 1);
-    return { ...proved, json };
+    return proved;
   };
   do {
     previous = await caughtUp([ledger], prove, signal);
@@ -401,8 +418,8 @@ function pageCall({ table, kind, key, end, at }, previous, limit) {
  * @returns {AsyncGenerator<Revision, void>}
  */
 async function* revisionsIn(pages, table, replaced) {
-  for await (const { revisions, ledgerId, json, signed } of pages) {
-    const proof = { state: json, signers: signed };
+  for await (const { revisions, ledgerId, json, receipt, signed } of pages) {
+    const proof = receipt ? { receipt, signers: signed } : { state: json, signers: signed };
     for (const revision of revisions.filter(({ key }) => replaced.size === 0 || !replaced.has(toBase64(key)))) {
       yield { ...revision, table, ledgerId, expiresAt: revision.expiresAt || undefined, proof };
     }

@@ -70,7 +70,10 @@ export type Value = Bytes | object;
 export interface Proof {
   /** The receipt as JSON. Anybody can check it with the public key. */
   receipt?: string;
-  /** In the mode `proved`, instead of a receipt: the page of the proof of state that has the entry, as JSON. */
+  /**
+   * In the mode `proved`, instead of a receipt: the page of the proof of state that has the entry, as JSON. An entry that is newer
+   * than the table's root has a receipt. `stateProof` always gives a page.
+   */
   state?: string;
   /** How many of your signers have signed it. */
   signers: number;

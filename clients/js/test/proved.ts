@@ -39,7 +39,7 @@ describe("proved reads", { timeout: 240_000, concurrency: true }, () => {
 
     const entry = await db.get("a", { table });
     assert.deepEqual([entry?.text(), entry?.sequence, entry?.height], ["2", sequence, height]);
-    assert.match(String(entry?.proof?.state), /^\{"state":1/);
+    assert.match(String((await db.get("a", { table, at: height }))?.proof?.state), /^\{"state":1/);
     assert.equal((await db.get("a", { table, at }))?.text(), "1");
     assert.equal((await db.get(long, { table }))?.keyText(), long);
     for (const absent of ["ab", "c", `${long}x`]) {

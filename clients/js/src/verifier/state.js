@@ -26,7 +26,7 @@ import { leafHash } from "./tree.js";
 
 /**
  * @typedef {import("./receipt.js").Key} Key
- * @typedef {ReturnType<typeof parsePage>} Page
+ * @typedef {ReturnType<typeof pageOf>} Page
  * @typedef {Awaited<ReturnType<typeof checkRevision>>} Revision
  */
 
@@ -109,7 +109,11 @@ export async function positionsOf({ kind, key, end, at = 0, atLeast = 0 }) {
  * @param {string} text
  */
 export function parsePage(text) {
-  const fields = new StrictJson(text).whole();
+  return pageOf(new StrictJson(text).whole());
+}
+
+/** @param {Map<string, unknown>} fields the JSON object of a page */
+export function pageOf(fields) {
   must(fields.get("state") === 1, "it is not a proof of state in a version that this verifier knows");
   mustHave(fields, ["state", "receipt", "next", "runs", "entries"]);
   const [receipt, runs, entries] = [fields.get("receipt"), fields.get("runs"), fields.get("entries")];

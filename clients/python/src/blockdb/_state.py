@@ -3,7 +3,7 @@
 import heapq
 import threading
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from datetime import timedelta
 
@@ -14,12 +14,14 @@ from ._model import Entry, to_micros, to_time
 from ._moment import Asked, Moment
 from ._proofs import proving
 from ._prover import Prover, without_value
+from ._tail import Tail, TailedPage, parameter, read_page
 from ._trust import Trust
 from ._verifier import Revision, StateAnswer, StatePage
 from ._wire import Request, about_key
 from .errors import UnprovedError
 
 PAGE_SIZE_MAX = 1000
+TAILS_MAX = 64
 
 
 @dataclass
@@ -39,6 +41,7 @@ class ProvedReads:
         self._lock = threading.Lock()
         self._transactions: set[str] = set()  # Their blocks in other shards are not known yet.
         self._presents: dict[tuple[str, str], _Present] = {}  # By table and ledger.
+        self._tails: dict[tuple[str, str], Tail] = {}  # The newest that were checked, by table and ledger.
 
     def wrote(self, transaction_id: str) -> None:
         with self._lock:
@@ -54,7 +57,7 @@ class ProvedReads:
                 self._transactions.discard(transaction)
 
     def get_within(self, prover: Prover, table: str, key: bytes, asked: Asked, age: timedelta) -> Entry | None:
-        """Now and then a call reads the present. The others demand a state at least as new, and wait for no root."""
+        """Now and then a call reads the present. The others demand a state at least as new, which is signed already."""
         begun, seconds, ledger = time.monotonic(), age.total_seconds(), self._trust.holder(table, key).id
         known = self._presents.get((table, ledger))
         if known:
@@ -70,7 +73,7 @@ class ProvedReads:
         """With `at_least`, any state of so many blocks will do."""
         question = _question(table, "key", key)
         question.at_least = [at_least] if at_least else []
-        found = list(self._read(prover, question, asked, "key", {"at_least": at_least}))
+        found = list(self._read(prover, question, asked, "key", {"at_least": at_least}, takes_tail=True))
         if found and found[0].state == "withheld":
             raise without_value(found[0])
         return found[0] if found else None
@@ -102,6 +105,7 @@ class ProvedReads:
         route: str,
         query: dict[str, object],
         with_absent: bool = False,
+        takes_tail: bool = False,
     ) -> Iterator[Entry]:
         trust, now = self._trust, to_micros(asked.expiry_time())
         ledgers = [trust.holder(question.table, question.key)] if question.of_one_key else trust.ledgers()
@@ -125,11 +129,13 @@ class ProvedReads:
             at, cursor = question.at[index] if question.at else None, None
             while True:
                 request = Request(f"state/{route}", {**query, "at": at, "cursor": cursor, "ledger": ledger.id})
-                page = _page(prover, ledger, request, answer, 0 if at else question.at_least[index])
+                fetch = self._page_with_tail if takes_tail and not at else _page
+                page = fetch(prover, ledger, request, answer, 0 if at else question.at_least[index])
+                evidence = page.evidence if isinstance(page, TailedPage) else page.text
                 due = [each for each in waiting if page.next is None or each.position < page.next]
                 del waiting[: len(due)]
                 for revision in verifier.with_late(page.revisions, due, question):
-                    yield revision, *late.get(revision, (ledger, page.text))
+                    yield revision, *late.get(revision, (ledger, evidence))
                 if page.next is None:
                     return
                 at, cursor = page.at, page.next
@@ -141,6 +147,27 @@ class ProvedReads:
         with proving("the proof of state", "\n".join(page.text for page in answer.last.values())):
             answer.finish()
 
+    def _page_with_tail(
+        self, prover: Prover, ledger: Ledger, request: Request, answer: StateAnswer, floor: int
+    ) -> StatePage:
+        """Like _page, for the present of one key. The server need not wait for a root."""
+        name = answer.question.table, ledger.id
+        known = self._tails.get(name)
+        request = Request(request.route, {**request.query, "_tail": parameter(known)})
+        try:
+            page = _page(prover, ledger, request, answer, floor, lambda text: read_page(text, known))
+        except UnprovedError:
+            if self._tails.pop(name, None):
+                ledger.newest()  # If the history was changed, that is the better message.
+            raise
+        if isinstance(page, TailedPage):
+            with self._lock:
+                if len(self._tails) > TAILS_MAX:
+                    self._tails.clear()
+                if page.at >= self._tails.get(name, page.tail).signed.tree_size:
+                    self._tails[name] = page.tail
+        return page
+
 
 def _late(prover: Prover, late: verifier.Placed) -> tuple[Revision, tuple[Ledger, str]]:
     """The revision of a late entry, with its ledger and its proof."""
@@ -151,18 +178,31 @@ def _late(prover: Prover, late: verifier.Placed) -> tuple[Revision, tuple[Ledger
         return verifier.late_revision(late, receipt), (prover.trust.ledger(late.header.ledger_id), receipt.text)
 
 
-def _page(prover: Prover, ledger: Ledger, request: Request, answer: StateAnswer, floor: int) -> StatePage:
+def _checkpoints(page: StatePage) -> list[verifier.Checkpoint]:
+    """The newest comes last."""
+    return [page.checkpoint, page.count] if isinstance(page, TailedPage) else [page.checkpoint]
+
+
+def _page(
+    prover: Prover,
+    ledger: Ledger,
+    request: Request,
+    answer: StateAnswer,
+    floor: int,
+    read: Callable[[str], StatePage] = StatePage,
+) -> StatePage:
     """Fetches the next page of a ledger, and adds it to the answer."""
     trust = prover.trust
 
     def fetch(cosigned: bool) -> StatePage:
         signed = Request(request.route, {**request.query, "cosigned": cosigned})
-        page = trust.transport.send(signed, lambda body: StatePage(body.decode()))
-        ledger.check_signed(page.checkpoint, page.text)
+        page = trust.transport.send(signed, lambda body: read(body.decode()))
+        for checkpoint in _checkpoints(page):
+            ledger.check_signed(checkpoint, page.text)
         return page
 
     page = trust.cosigned_if_needed(fetch)
-    if page.checkpoint.tree_size < floor:
+    if _checkpoints(page)[-1].tree_size < floor:
         ledger.newest()  # This makes a replica that lags catch up, and names a server that has lost blocks.
         page = trust.cosigned_if_needed(fetch)
     with proving("the proof of state", page.text):
@@ -171,8 +211,11 @@ def _page(prover: Prover, ledger: Ledger, request: Request, answer: StateAnswer,
             (page.shard, page.shards) == (ledger.shard, len(trust.ledgers())),
             f"ledger {ledger.id} answers as shard {page.shard} of {page.shards}, which the layout does not say",
         )
+    if isinstance(page, TailedPage):
+        ledger.offered.extend(growth for growth in page.growths if growth not in ledger.offered.copy())
     # The question says how new the state must be, so an older checkpoint of the same history will do here.
-    prover.accept(ledger, page.checkpoint)
+    prover.accept(ledger, _checkpoints(page)[-1])
+    prover.rests_on(ledger, page.checkpoint)
     prover.verdict.heights[ledger.id] = page.at - 1
     return page
 

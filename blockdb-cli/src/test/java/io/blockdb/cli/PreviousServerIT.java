@@ -2,6 +2,7 @@ package io.blockdb.cli;
 
 import static io.blockdb.client.Revision.Order.NEWEST_FIRST;
 import static io.blockdb.client.Revision.Order.OLDEST_FIRST;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -82,6 +83,18 @@ final class PreviousServerIT {
             Scan scan = Scan.of("invoices").pageSize(1);
             String foreign = client.scanPage(scan.prefix("1"), null).cursor();
             assertThrows(BlockDbClientException.class, () -> client.scanPage(scan.prefix("2"), foreign));
+
+            client.setProved("invoices", true);
+            try (BlockDbClient checking = BlockDbClient.builder("http://127.0.0.1:" + port)
+                    .verifierKeys(client.verifierKeys().toArray(String[]::new))
+                    .build()) {
+                for (String value : List.of("first", "second")) {
+                    checking.put(key, value);
+                    assertEquals(
+                            value,
+                            new String(checking.proved().get(key).orElseThrow().value(), UTF_8));
+                }
+            }
 
             CliHarness.Result log = new CliHarness(temp.resolve("none"))
                     .unset("BLOCKDB_DATA_DIR")

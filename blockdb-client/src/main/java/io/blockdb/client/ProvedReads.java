@@ -41,7 +41,7 @@ public final class ProvedReads {
 
     /**
      * Like {@link #get(Key)}, but it may miss the writes of the last {@code age}, also those of this client. So it seldom
-     * waits for a new root while the table is written to.
+     * needs a new signature while the table is written to.
      *
      * @throws IllegalArgumentException if the age is negative
      */

@@ -115,7 +115,7 @@ public final class DatabaseSettings {
     public static final Setting<Duration> ROOT_PAUSE = TABLE.declare(
                     "root_pause", time(Duration.ZERO, Duration.ofSeconds(10), Duration.ofMillis(1)), "200")
             .help(
-                    "Least milliseconds between two roots of a proved table. A proof right after a write waits up to this long.",
+                    "Least milliseconds between two roots of a proved table. A proved list right after a write waits up to this long.",
                     "Every root stays in the ledger.");
     public static final Setting<Long> SCRUB_BYTES_PER_SECOND = TABLE.declare(
                     "scrub_bytes_per_second", size(0, TB), "0B")

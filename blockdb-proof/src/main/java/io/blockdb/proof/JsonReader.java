@@ -263,6 +263,11 @@ public final class JsonReader {
         return Receipt.read(this);
     }
 
+    /** Reads a page of a proof of state, without its closing brace. */
+    public StateProof openPage() throws MalformedException {
+        return StateProof.readOpen(this);
+    }
+
     /** Reads a consistency proof. */
     public GrowthProof growth() throws MalformedException {
         return GrowthProof.read(this);

@@ -1,6 +1,7 @@
 package io.blockdb.proof;
 
 import io.blockdb.base.Hash;
+import io.blockdb.base.Internal;
 import io.blockdb.base.JsonWriter;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -250,7 +251,13 @@ public record Receipt(
         JsonWriter.write(out, this::write);
     }
 
-    void write(JsonWriter json) throws IOException {
+    /**
+     * Writes the JSON form as a part of a larger text.
+     *
+     * @hidden
+     */
+    @Internal
+    public void write(JsonWriter json) throws IOException {
         json.raw("{\"version\":" + VERSION);
         json.string("table", table);
         json.bytes("key", key);

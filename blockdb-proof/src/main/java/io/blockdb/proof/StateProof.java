@@ -2,6 +2,7 @@ package io.blockdb.proof;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.blockdb.base.Internal;
 import io.blockdb.base.JsonWriter;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -59,7 +60,15 @@ public record StateProof(Receipt receipt, byte @Nullable [] next, List<byte[]> r
      * @throws MalformedException if the JSON has another form
      */
     public static StateProof parse(byte[] json) throws MalformedException {
-        JsonReader reader = new JsonReader(JsonReader.decode(json));
+        JsonReader reader = JsonReader.of(json);
+        StateProof page = readOpen(reader);
+        reader.expect('}');
+        reader.end();
+        return page;
+    }
+
+    /** Reads all but the closing brace. */
+    static StateProof readOpen(JsonReader reader) throws MalformedException {
         Receipt.checkVersion("state version", reader.field('{', "state").number(), VERSION);
         Receipt receipt = Receipt.read(reader.field(',', "receipt"));
         byte[] next = bytes(reader, ',', "next");
@@ -77,8 +86,6 @@ public record StateProof(Receipt receipt, byte @Nullable [] next, List<byte[]> r
             } while (reader.accept(','));
             reader.expect(']');
         }
-        reader.expect('}');
-        reader.end();
         return new StateProof(receipt, next, runs, entries);
     }
 
@@ -109,6 +116,17 @@ public record StateProof(Receipt receipt, byte @Nullable [] next, List<byte[]> r
     }
 
     private void write(JsonWriter json) throws IOException {
+        writeOpen(json);
+        json.raw("}");
+    }
+
+    /**
+     * Writes all but the closing brace.
+     *
+     * @hidden
+     */
+    @Internal
+    public void writeOpen(JsonWriter json) throws IOException {
         receipt.write(json.raw("{\"state\":" + VERSION + ",\"receipt\":"));
         json.bytes("next", next);
         json.list("runs", runs);
@@ -120,7 +138,7 @@ public record StateProof(Receipt receipt, byte @Nullable [] next, List<byte[]> r
             json.bytes("salt", entry.salt());
             json.raw("}");
         }
-        json.raw("]}");
+        json.raw("]");
     }
 
     /** Names the root, without the proof. */

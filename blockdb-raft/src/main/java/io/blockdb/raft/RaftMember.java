@@ -503,7 +503,7 @@ public final class RaftMember implements AutoCloseable {
 
     /** As {@link #cosignedCheckpoint()}, for a checkpoint that this member has signed. */
     public Checkpoint cosigned(Checkpoint own) throws IOException {
-        return signer.collect(own, QuorumSigner.ALL);
+        return signer.collectAll(own);
     }
 
     /** Completes once this member has applied everything that was committed anywhere before the call. */

@@ -1,11 +1,13 @@
 package io.blockdb.db;
 
+import io.blockdb.base.Internal;
 import io.blockdb.base.TableName;
 import io.blockdb.db.commit.WritePath;
 import io.blockdb.db.stateproofs.TableProvers;
 import io.blockdb.db.totals.TotalsRecorder;
 import io.blockdb.proof.StateProof;
 import io.blockdb.proof.StateQuestion;
+import io.blockdb.proof.evidence.TailedProof;
 import java.io.IOException;
 import java.util.List;
 
@@ -106,5 +108,18 @@ public final class ProvedTables {
             throw new IllegalArgumentException("the limit of a page is 1 to " + LIMIT_MAX + ", not " + limit);
         }
         return provers.prove(question, limit, beforeReading);
+    }
+
+    /**
+     * As {@link #prove(StateQuestion, int, Runnable)}, for the newest revision of a key. Instead of waiting for the next root,
+     * it answers with the last one and the entries since, unless these are too many.
+     *
+     * @param known the tail that the caller has checked last
+     * @hidden
+     */
+    @Internal
+    public TailedProof proveWithTail(StateQuestion question, TailedProof.Known known, Runnable beforeReading)
+            throws IOException {
+        return provers.proveWithTail(question, known, beforeReading);
     }
 }

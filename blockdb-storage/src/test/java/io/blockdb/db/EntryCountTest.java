@@ -14,6 +14,8 @@ import io.blockdb.proof.SigningKey;
 import io.blockdb.proof.evidence.EntryCount;
 import java.io.IOException;
 import java.util.List;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 /** A database signs only the counts that it has made itself. */
@@ -46,6 +48,19 @@ class EntryCountTest {
             Checkpoint fork = Checkpoint.sign(head.origin(), head.treeSize(), Hash.of(new byte[32]), List.of(other));
             EntryCount two = new EntryCount(EntryCount.hashOf(PAY), start, head.treeSize(), 2);
             assertThrows(CannotSignException.class, () -> db.engine().signCount(fork, two));
+        }
+    }
+
+    @Test
+    void aShortCountDoesNotWaitForALongOne() throws Exception {
+        try (BlockDb db = open()) {
+            long start = db.put(PAY, bytes("a"), bytes("1")).height();
+            EntryCounter counter = new EntryCounter(db.engine().state(), EntryCounter.BYTES_PER_CALL);
+            FutureTask<Long> counting = new FutureTask<>(() -> counter.count(PAY, start, start + 1));
+            synchronized (counter) { // A long count holds this monitor.
+                new Thread(counting).start();
+                assertEquals(1, counting.get(1, TimeUnit.MINUTES));
+            }
         }
     }
 

@@ -44,6 +44,9 @@ record Scenario(String name, Question question, Asker asker, String truth, int e
         OF_A_SERVER_WITHOUT_HEADERS,
         /** The server answers a write with the commit alone, as release 0.2.0 does. */
         OF_A_SERVER_WITHOUT_ATTACHED_EVIDENCE,
+        /** The server answers a get with the root of the early writes, and the late ones as its tail. */
+        BESIDE_A_WRITER,
+        AUDITOR_BESIDE_A_WRITER,
         AFTER_A_FULL_RESTORE,
         AFTER_AN_OLDER_RESTORE
     }
@@ -95,6 +98,22 @@ record Scenario(String name, Question question, Asker asker, String truth, int e
                     3,
                     put("pay/1", 0)));
         }
+        return all;
+    }
+
+    /** These need a world of their own, because the others make the server write roots. */
+    static List<Scenario> withATail() {
+        List<Scenario> all = new ArrayList<>();
+        Reads reads = new Reads(all, true);
+        Asker asker = Asker.BESIDE_A_WRITER;
+        reads.get(asker, "acme/2=700", 0);
+        reads.get(Asker.AUDITOR_BESIDE_A_WRITER, "ALARM", 3);
+        reads.add("get", " of an unchanged key", "acme/1", null, asker, "acme/1=100", 0);
+        reads.add("get", " of a new key", "acme/6", null, asker, "acme/6=600", 0);
+        reads.add("get", " of an absent key", "acme/8", null, asker, "absent", 1);
+        reads.add("get", " of a deleted key", "acme/4", null, asker, "absent", 1);
+        reads.add("get", " of an expired key", "acme/5", null, asker, "absent", 1);
+        reads.add("get", " of an erased value", "acme/3", null, asker, "acme/3=erased", 1);
         return all;
     }
 

@@ -25,6 +25,7 @@ import io.blockdb.testing.lies.AnswerCache;
 import io.blockdb.testing.lies.LieGenerator.Means;
 import io.blockdb.testing.lies.Responder;
 import io.blockdb.testing.lies.RoundTrip.Reply;
+import io.blockdb.testing.lies.RoundTrip.Request;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -88,6 +89,7 @@ final class World implements AutoCloseable {
     private final Set<String> trueNotes = new HashSet<>();
     private final Map<Responder, AnswerCache> caches = new HashMap<>();
     private final Path root;
+    private final Map<String, String> common;
     private String tokenForOneTable;
     private String keyList;
     private Site truth;
@@ -100,7 +102,13 @@ final class World implements AutoCloseable {
     private boolean expiresAfterTheTime;
 
     World(Path root) {
+        this(root, Map.of());
+    }
+
+    /** @param common settings of the true server and its copies */
+    World(Path root, Map<String, String> common) {
         this.root = root;
+        this.common = common;
     }
 
     /** One ledger with rights. Its key is rotated after the checkpoint that clients remember. */
@@ -180,7 +188,9 @@ final class World implements AutoCloseable {
     }
 
     private Site start(String name, Map<String, String> settings) throws IOException {
-        Site site = new Site(root.resolve(name), tokens.get(Role.ADMIN), settings);
+        Map<String, String> all = new HashMap<>(common);
+        all.putAll(settings);
+        Site site = new Site(root.resolve(name), tokens.get(Role.ADMIN), all);
         sites.add(site);
         return site;
     }
@@ -332,7 +342,7 @@ final class World implements AutoCloseable {
         return earlyReceipt;
     }
 
-    private Site olderBackup() {
+    Site olderBackup() {
         return histories.get("the older backup");
     }
 
@@ -354,8 +364,19 @@ final class World implements AutoCloseable {
                             reply.headers(),
                             reply.body().replaceFirst("\"headers\":.*(?=\"late\")", ""));
                 };
+            case BESIDE_A_WRITER, AUDITOR_BESIDE_A_WRITER -> this::withoutANewRoot;
             default -> asked;
         };
+    }
+
+    /** A request with at_least takes the last root however old it is, so no clock decides whether the answer has a tail. */
+    private Reply withoutANewRoot(Request request) throws IOException {
+        String target = request.target();
+        if (target.startsWith("/api/v1/state/")) {
+            long blocks = target.contains("_tail=") ? size(truth) : 1;
+            target = target.replaceAll("&at(_least)?=[^&]*", "") + "&at_least=" + blocks;
+        }
+        return asked.answer(request.withTarget(target));
     }
 
     static Responder withoutAttachedEvidence(Responder server) {
@@ -389,7 +410,7 @@ final class World implements AutoCloseable {
             (size(truth) < size(fork) ? truth : fork).put(OTHER, "level", "{}");
         }
         Role role = switch (asker) {
-            case AUDITOR -> Role.AUDITOR;
+            case AUDITOR, AUDITOR_BESIDE_A_WRITER -> Role.AUDITOR;
             case WRITER, WRITER_WITH_THE_KEY_LIST, WRITER_WITH_THE_RETIRED_KEY, OF_A_SERVER_WITHOUT_ATTACHED_EVIDENCE ->
                 Role.WRITER;
             case ADMIN -> Role.ADMIN;

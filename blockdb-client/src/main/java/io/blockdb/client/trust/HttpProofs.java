@@ -23,6 +23,7 @@ import io.blockdb.proof.StateQuestion;
 import io.blockdb.proof.VerifierKey;
 import io.blockdb.proof.Wanted;
 import io.blockdb.proof.evidence.MomentProof;
+import io.blockdb.proof.evidence.TailedProof;
 import io.blockdb.proof.evidence.WriteProof;
 import io.blockdb.service.Cut;
 import io.blockdb.service.DiffResult;
@@ -100,8 +101,8 @@ public record HttpProofs(Sender sender, boolean cosigns) implements UntrustedEvi
     }
 
     @Override
-    public StateProof anyState(LedgerId ledger, StateQuestion question) {
-        return sender.call(of(ledger).state(question, ProvedTables.LIMIT_MAX, question.atLeast()));
+    public TailedProof stateWithTail(LedgerId ledger, StateQuestion question, boolean aged, TailedProof.Known known) {
+        return sender.call(of(ledger).stateWithTail(question, aged ? question.atLeast() : 0, known));
     }
 
     @Override

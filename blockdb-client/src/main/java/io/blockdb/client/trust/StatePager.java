@@ -3,17 +3,22 @@ package io.blockdb.client.trust;
 import io.blockdb.base.LedgerId;
 import io.blockdb.client.ProvedPage;
 import io.blockdb.client.UnprovedException;
+import io.blockdb.proof.ConsistencyProof;
 import io.blockdb.proof.ProofException;
 import io.blockdb.proof.ProvedState;
 import io.blockdb.proof.StatePages;
 import io.blockdb.proof.StateProof;
 import io.blockdb.proof.StateQuestion;
+import io.blockdb.proof.evidence.ProvedTail;
+import io.blockdb.proof.evidence.TailVerifier;
+import io.blockdb.proof.evidence.TailedProof;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.Map;
 import java.util.NoSuchElementException;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -80,7 +85,7 @@ public final class StatePager implements Iterator<ProvedPage> {
         }
         LedgerId id = ledgers.element();
         StateQuestion asked = next == null ? questions.getOrDefault(id, question) : next;
-        ProvedPage page = trusted.cosignedIfNeeded(from -> checked(id, fetch(from, id, asked)));
+        ProvedPage page = trusted.cosignedIfNeeded(from -> checked(id, fetch(id, () -> from.state(id, asked))));
         // The question has checked how new the state is, so an older checkpoint of the same history will do.
         trusted.trust(page.state().checkpoint());
         next = page.state().nextQuestion().orElse(null);
@@ -90,9 +95,50 @@ public final class StatePager implements Iterator<ProvedPage> {
         return page;
     }
 
-    private StateProof fetch(UntrustedEvidenceSource from, LedgerId id, StateQuestion asked) {
+    /** The checked answer about the present of one key, with its evidence. */
+    record Newest(TailedProof proof, TailVerifier.Result result) {}
+
+    /** Instead of {@link #next}, if the question is about the present of one key. The answer may have a tail. */
+    Newest newest() {
+        LedgerId id = ledgers.remove();
+        StateQuestion asked = questions.getOrDefault(id, question);
+        KnownTails tails = trusted.tails();
+        ProvedTail known = tails.of(id, asked.table());
+        TailedProof.Known blocks = known == null ? TailedProof.Known.NOTHING : known.blocks();
+        Newest newest = trusted.cosignedIfNeeded(
+                from -> checked(id, fetch(id, () -> from.stateWithTail(id, asked, aged, blocks)), asked, known));
+        TailedProof.Tail shown = newest.proof.tail();
+        ProvedTail tail = newest.result.tail();
+        long size = newest.result.checkpoint().treeSize();
+        if (shown != null && size != blocks.end()) {
+            // One of these trees is mostly the remembered one, which saves a request.
+            KnownPrefixes prefixes = trusted.prefixesOf(id);
+            prefixes.offer(new ConsistencyProof(newest.result.page().checkpoint().treeSize(), size, shown.rootPath()));
+            if (shown.knownPath() != null) {
+                prefixes.offer(new ConsistencyProof(blocks.end(), size, shown.knownPath()));
+            }
+        }
+        trusted.trust(newest.result.checkpoint());
+        if (tail != null) {
+            tails.keep(id, asked.table(), tail);
+        }
+        return newest;
+    }
+
+    private Newest checked(LedgerId id, TailedProof proof, StateQuestion asked, @Nullable ProvedTail known) {
         try {
-            return aged ? from.anyState(id, asked) : from.state(id, asked);
+            TailVerifier.Result result = TailVerifier.verify(proof, asked, trusted.keys(), known);
+            requireLedger(id, result.page(), proof::toJson);
+            return new Newest(proof, result);
+        } catch (ProofException e) {
+            trusted.tails().forget(id, asked.table());
+            throw invalid(id, e, proof.toJson());
+        }
+    }
+
+    private <T> T fetch(LedgerId id, Supplier<T> request) {
+        try {
+            return request.get();
         } catch (IllegalArgumentException e) {
             // A directory that was set back lacks the blocks of the floor. That is no mistake of the caller.
             trusted.present(id);
@@ -103,21 +149,29 @@ public final class StatePager implements Iterator<ProvedPage> {
     private ProvedPage checked(LedgerId id, StateProof proof) {
         try {
             ProvedState state = pages.add(proof);
-            LedgerId found = state.checkpoint().origin().ledgerId();
-            if (!found.equals(id)) {
-                throw UnprovedException.of(
-                        "ledger " + id + " was asked, but the proof is from ledger " + found, proof.toJson(), null);
-            }
+            requireLedger(id, state, proof::toJson);
             if (ledgers.size() == 1 && state.nextQuestion().isEmpty()) {
                 pages.finish();
             }
             return new ProvedPage(proof, state);
         } catch (ProofException e) {
-            if (e.step() == ProofException.Step.STATE) {
-                // If the history was changed, that is the better message.
-                trusted.present(id);
-            }
-            throw UnprovedException.of("the proof of state is invalid: " + e.getMessage(), proof.toJson(), e);
+            throw invalid(id, e, proof.toJson());
         }
+    }
+
+    private static void requireLedger(LedgerId id, ProvedState state, Supplier<String> evidence) {
+        LedgerId found = state.checkpoint().origin().ledgerId();
+        if (!found.equals(id)) {
+            throw UnprovedException.of(
+                    "ledger " + id + " was asked, but the proof is from ledger " + found, evidence.get(), null);
+        }
+    }
+
+    private UnprovedException invalid(LedgerId id, ProofException cause, String evidence) {
+        if (cause.step() == ProofException.Step.STATE) {
+            // If the history was changed, that is the better message.
+            trusted.present(id);
+        }
+        return UnprovedException.of("the proof of state is invalid: " + cause.getMessage(), evidence, cause);
     }
 }

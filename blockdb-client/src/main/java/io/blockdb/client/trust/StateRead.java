@@ -13,6 +13,8 @@ import io.blockdb.proof.StatePages;
 import io.blockdb.proof.StateProof;
 import io.blockdb.proof.StateQuestion;
 import io.blockdb.proof.evidence.ProvedMoment.LateEntry;
+import io.blockdb.proof.evidence.TailVerifier;
+import io.blockdb.proof.evidence.TailedProof;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -39,8 +41,11 @@ public final class StateRead extends CheckedRead {
     /** Checks the pages of the present as a checker would that is given no cut. Null if that does not matter. */
     private final @Nullable StatePages withoutCut;
 
+    /** Whether the answer may have a tail. A file has only pages, which every checker reads. */
+    private final boolean takesTail;
+
     private boolean needsCut;
-    private @Nullable StateProof proof;
+    private @Nullable TailedProof proof;
 
     /**
      * Finds the moment of a read.
@@ -80,6 +85,10 @@ public final class StateRead extends CheckedRead {
         }
         moment.late().forEach(this::fetchLate);
         this.pages = new StatePager(trusted, question, moment.heights(), aged);
+        this.takesTail = question.kind() == StateQuestion.Kind.KEY
+                && !fixed
+                && moment.heights().isEmpty()
+                && file == null;
         this.cut = new AsOf(List.copyOf(moment.heights().values()), null);
         this.needsCut = !lateEvidence.isEmpty();
         this.withoutCut =
@@ -128,10 +137,14 @@ public final class StateRead extends CheckedRead {
 
     @Override
     boolean fetch() {
+        if (takesTail) {
+            fetchNewest();
+            return false;
+        }
         ProvedPage page = pages.next();
         ProvedState state = page.state();
         LedgerId ledger = state.checkpoint().origin().ledgerId();
-        proof = page.proof();
+        proof = new TailedProof(page.proof(), null);
         findings.restsOn(state.checkpoint());
         findings.reaches(ledger, state.at() - 1);
         Set<Long> unsalted = new HashSet<>();
@@ -148,6 +161,21 @@ public final class StateRead extends CheckedRead {
             save(page.proof(), file);
         }
         return pages.hasNext();
+    }
+
+    private void fetchNewest() {
+        StatePager.Newest answer = pages.newest();
+        TailVerifier.Result result = answer.result();
+        LedgerId ledger = result.checkpoint().origin().ledgerId();
+        proof = answer.proof();
+        findings.restsOn(result.page().checkpoint());
+        findings.restsOn(result.checkpoint());
+        findings.reaches(ledger, result.at() - 1);
+        ProvedRevision newest = result.newest();
+        byte[] leaf = result.leaf();
+        if (newest != null && leaf != null) {
+            add(ledger, newest, newest.value() != null || isSalted(leaf));
+        }
     }
 
     /** Older checkers refuse a file that names its cut, so it does that only if it must. */

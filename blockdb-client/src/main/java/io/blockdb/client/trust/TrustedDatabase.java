@@ -71,6 +71,8 @@ public final class TrustedDatabase {
 
     private final AgedReads aged = new AgedReads(this);
 
+    private final KnownTails tails = new KnownTails();
+
     /** The newest transactions, oldest first, until {@link #written} has the blocks of their parts. Guards itself. */
     private final Deque<String> spanning = new ArrayDeque<>();
 
@@ -99,6 +101,10 @@ public final class TrustedDatabase {
     /** The proved gets that accept a state of some age. */
     public AgedReads agedReads() {
         return aged;
+    }
+
+    KnownTails tails() {
+        return tails;
     }
 
     UntrustedEvidenceSource source() {

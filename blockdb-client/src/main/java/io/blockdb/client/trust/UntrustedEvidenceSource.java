@@ -15,6 +15,7 @@ import io.blockdb.proof.StateQuestion;
 import io.blockdb.proof.VerifierKey;
 import io.blockdb.proof.Wanted;
 import io.blockdb.proof.evidence.MomentProof;
+import io.blockdb.proof.evidence.TailedProof;
 import io.blockdb.proof.evidence.WriteProof;
 import io.blockdb.service.DiffResult;
 import io.blockdb.service.ReadPoint;
@@ -68,9 +69,14 @@ public interface UntrustedEvidenceSource {
     /** One page of a proof of state. */
     StateProof state(LedgerId ledger, StateQuestion question);
 
-    /** Like {@link #state}, for any state that has {@link StateQuestion#atLeast()} blocks. It need not wait for a root. */
-    default StateProof anyState(LedgerId ledger, StateQuestion question) {
-        return state(ledger, question);
+    /**
+     * Like {@link #state}, for the present of one key. It need not wait for a root.
+     *
+     * @param aged whether any state will do that has {@link StateQuestion#atLeast()} blocks
+     * @param known the tail that the caller has checked last
+     */
+    default TailedProof stateWithTail(LedgerId ledger, StateQuestion question, boolean aged, TailedProof.Known known) {
+        return new TailedProof(state(ledger, question), null);
     }
 
     /** The heights of a moment, with their evidence; null if the source is of a release that has none. */

@@ -18,6 +18,7 @@ import io.blockdb.proof.StateQuestion;
 import io.blockdb.proof.VerifierKey;
 import io.blockdb.proof.Wanted;
 import io.blockdb.proof.evidence.MomentProof;
+import io.blockdb.proof.evidence.TailedProof;
 import io.blockdb.proof.evidence.WriteProof;
 import io.blockdb.service.ErrorCode;
 import java.io.IOException;
@@ -81,6 +82,15 @@ public record ProofCalls(@Nullable LedgerId ledger, boolean cosigned, Wanted wan
 
     /** Like {@link #state(StateQuestion, int)}. Accepts any state of {@code atLeast} blocks or more, unless that is 0. */
     public ApiCall<StateProof> state(StateQuestion question, int limit, long atLeast) {
+        return signed(stateRequest(question, limit, atLeast), StateProof::parse);
+    }
+
+    /** Like {@link #state(StateQuestion, int, long)}, for one key. A server of release 0.4.0 never answers with a tail. */
+    public ApiCall<TailedProof> stateWithTail(StateQuestion question, long atLeast, TailedProof.Known known) {
+        return signed(stateRequest(question, 1, atLeast).with("_tail", known.toString()), TailedProof::parse);
+    }
+
+    private static ApiRequest stateRequest(StateQuestion question, int limit, long atLeast) {
         TableName table = question.table();
         ApiRequest request = switch (question.kind()) {
             case KEY -> ApiRequest.get("/api/v1/state/key").key(table, question.key());
@@ -98,7 +108,7 @@ public record ProofCalls(@Nullable LedgerId ledger, boolean cosigned, Wanted wan
         };
         request.with("at", question.at().isPresent() ? question.at().getAsLong() : null);
         request.with("at_least", atLeast == 0 ? null : atLeast);
-        return signed(request.with("cursor", question.cursor()), StateProof::parse);
+        return request.with("cursor", question.cursor());
     }
 
     /** The last blocks of a time or a cut, or with null of the present. */

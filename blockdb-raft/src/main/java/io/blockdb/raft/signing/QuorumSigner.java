@@ -27,7 +27,6 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.ratis.protocol.RaftPeer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Collects the signatures of a majority of the members under one checkpoint.
@@ -50,6 +49,9 @@ public final class QuorumSigner {
     /** How long the others get once a majority has signed. A verifier may ask for more signatures than a majority. */
     private static final long GRACE_MILLIS = 500;
 
+    /** Each proved table that is read has two checkpoints in use: the confirmation of its root, and the count of its tail. */
+    private static final int COMPLETE_MAX = 256;
+
     private final ReplicationGroup group;
     private final MemberChannels channels;
     private final PeerDirectory peerDirectory;
@@ -60,8 +62,11 @@ public final class QuorumSigner {
 
     private volatile Ranking quickest = new Ranking(-1, List.of());
 
-    /** The last checkpoint of this member that all members have signed, and the result; null if there is none. */
-    private volatile Map.@Nullable Entry<Checkpoint, Checkpoint> complete;
+    /** The last checkpoints of this member that all members have signed, and the results. */
+    private final Map<Checkpoint, Checkpoint> complete = new ConcurrentHashMap<>();
+
+    /** The running rounds of {@link #collectAll}. */
+    private final Map<Checkpoint, CompletableFuture<Checkpoint>> collecting = new ConcurrentHashMap<>();
 
     /** The members in the order in which they have signed. It holds for one term, because a leader applies blocks first. */
     private record Ranking(long term, Collection<RaftPeer> members) {}
@@ -151,6 +156,25 @@ public final class QuorumSigner {
                 .toList();
     }
 
+    /** As {@link #collect}, for the signatures of all. Callers with the same checkpoint share one round. */
+    public Checkpoint collectAll(Checkpoint own) throws IOException {
+        CompletableFuture<Checkpoint> mine = new CompletableFuture<>();
+        CompletableFuture<Checkpoint> running = collecting.putIfAbsent(own, mine);
+        if (running != null) {
+            return Task.await(running);
+        }
+        try {
+            Checkpoint signed = collect(own, ALL);
+            mine.complete(signed);
+            return signed;
+        } catch (IOException | RuntimeException | Error e) {
+            mine.completeExceptionally(e);
+            throw e;
+        } finally {
+            collecting.remove(own);
+        }
+    }
+
     /**
      * Asks all others to add their signatures to a checkpoint of this member.
      *
@@ -160,9 +184,9 @@ public final class QuorumSigner {
      * @throws CheckpointPendingException instead of that for a count, because the others may still be counting
      */
     public Checkpoint collect(Checkpoint own, int signatures) throws IOException {
-        Map.Entry<Checkpoint, Checkpoint> known = complete;
-        if (known != null && known.getKey().equals(own)) {
-            return known.getValue();
+        Checkpoint known = complete.get(own);
+        if (known != null) {
+            return known;
         }
         byte[] note = own.note().getBytes(UTF_8);
         boolean isCount = EntryCount.in(own) != null;
@@ -224,7 +248,10 @@ public final class QuorumSigner {
                     + ": some share a key. 'blockdb-cli cluster health' names them, and says what to do");
         }
         if (signed.size() == asked.size()) {
-            complete = Map.entry(own, all);
+            if (complete.size() >= COMPLETE_MAX) {
+                complete.clear();
+            }
+            complete.put(own, all);
         }
         return all;
     }

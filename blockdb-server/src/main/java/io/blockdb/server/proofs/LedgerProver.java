@@ -2,6 +2,8 @@ package io.blockdb.server.proofs;
 
 import io.blockdb.base.TableName;
 import io.blockdb.db.BlockDb;
+import io.blockdb.db.CannotSignException;
+import io.blockdb.db.CheckpointPendingException;
 import io.blockdb.db.OpenPart;
 import io.blockdb.db.TransactionOutcome;
 import io.blockdb.proof.Bundle;
@@ -11,6 +13,7 @@ import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.StateProof;
 import io.blockdb.proof.evidence.MomentProof;
+import io.blockdb.proof.evidence.TailedProof;
 import io.blockdb.proof.evidence.WriteProof;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.node.NodeShards;
@@ -27,6 +30,8 @@ import java.util.Arrays;
 import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Makes proofs from a ledger that this server holds. It checks no rights.
@@ -34,6 +39,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: any thread. Calls block.
  */
 final class LedgerProver implements MemberProofCalls {
+    private static final Logger LOG = LoggerFactory.getLogger(LedgerProver.class);
+
     private final Node node;
 
     /** Whether receipts and consistency proofs wait until this replica has every acknowledged write. */
@@ -90,15 +97,53 @@ final class LedgerProver implements MemberProofCalls {
     /** @param beforeReading runs after the wait for a root, and before the page takes memory */
     StateProof state(StateRequest request, Runnable beforeReading) throws IOException {
         awaitEntries(request.table());
-        BlockDb db = node.database();
-        StateProof proof = db.provedTables().prove(request.question(), request.limit(), beforeReading);
+        StateProof proof = node.database().provedTables().prove(request.question(), request.limit(), beforeReading);
+        return request.cosigned() ? cosigned(proof) : proof;
+    }
+
+    @Override
+    public TailedProof stateWithTail(StateRequest request, TailedProof.Known known) throws IOException {
+        return stateWithTail(request, known, () -> {});
+    }
+
+    /** @param beforeReading as for {@link #state(StateRequest, Runnable)} */
+    TailedProof stateWithTail(StateRequest request, TailedProof.Known known, Runnable beforeReading)
+            throws IOException {
+        awaitEntries(request.table());
+        TailedProof proof = node.database().provedTables().proveWithTail(request.question(), known, beforeReading);
         if (!request.cosigned()) {
             return proof;
         }
+        TailedProof.Tail tail = proof.tail();
+        if (tail == null) {
+            return new TailedProof(cosigned(proof.page()), null);
+        }
         try {
-            Checkpoint all = node.cosigned(Checkpoint.parse(proof.receipt().checkpoint()));
-            return new StateProof(
-                    db.receipt(proof.receipt().sequence(), all), proof.next(), proof.runs(), proof.entries());
+            StateProof page = cosigned(proof.page());
+            Checkpoint count = node.cosigned(own(tail.count()));
+            if (signatures(count) >= signatures(own(page.receipt().checkpoint()))) {
+                return new TailedProof(page, tail.signedAs(count.note()));
+            }
+        } catch (CannotSignException | CheckpointPendingException e) {
+            LOG.debug("the members have not signed a tail of table '{}'", request.table(), e);
+        }
+        // A member that cannot count, or has passed over this root, may still confirm the next one.
+        return new TailedProof(state(request, beforeReading), null);
+    }
+
+    private StateProof cosigned(StateProof proof) throws IOException {
+        Checkpoint all = node.cosigned(own(proof.receipt().checkpoint()));
+        return new StateProof(
+                node.database().receipt(proof.receipt().sequence(), all), proof.next(), proof.runs(), proof.entries());
+    }
+
+    private static int signatures(Checkpoint signed) {
+        return signed.signedNote().signatures().size();
+    }
+
+    private static Checkpoint own(String note) {
+        try {
+            return Checkpoint.parse(note);
         } catch (MalformedException e) {
             throw new IllegalStateException("a checkpoint that was just signed cannot be parsed", e);
         }

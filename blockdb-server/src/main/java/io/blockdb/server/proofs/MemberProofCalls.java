@@ -8,6 +8,7 @@ import io.blockdb.proof.GrowthProof;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.StateProof;
 import io.blockdb.proof.evidence.MomentProof;
+import io.blockdb.proof.evidence.TailedProof;
 import io.blockdb.proof.evidence.WriteProof;
 import io.blockdb.raft.calls.Calls;
 import io.blockdb.service.LedgerEvidence;
@@ -43,6 +44,9 @@ public interface MemberProofCalls {
 
     /** One page of a proof of state. */
     StateProof state(StateRequest request) throws IOException;
+
+    /** The proof of a key's newest entry, with a tail if that saves a wait. A member of release 0.4.0 lacks this call. */
+    TailedProof stateWithTail(StateRequest request, TailedProof.Known known) throws IOException;
 
     /** What a transaction has written in the ledger; null unless it is committed or done there. */
     Bundle.@Nullable Part part(String transaction, boolean cosigned) throws IOException;

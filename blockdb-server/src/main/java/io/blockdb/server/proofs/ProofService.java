@@ -5,6 +5,7 @@ import io.blockdb.base.TableName;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.LedgerKey;
+import io.blockdb.db.OutcomeUnknownException;
 import io.blockdb.proof.Bundle;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.CheckpointVerifier.KeyEnd;
@@ -15,6 +16,7 @@ import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.StateProof;
 import io.blockdb.proof.evidence.MomentProof;
+import io.blockdb.proof.evidence.TailedProof;
 import io.blockdb.proof.evidence.WriteProof;
 import io.blockdb.raft.ShardService;
 import io.blockdb.server.anchors.AnchorScheduler;
@@ -27,6 +29,7 @@ import io.blockdb.service.Consistency;
 import io.blockdb.service.Cut;
 import io.blockdb.service.ErrorCode;
 import io.blockdb.service.Moment;
+import io.blockdb.service.NotServedException;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.service.ReceiptRights;
 import io.blockdb.service.StoreException;
@@ -41,6 +44,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -57,6 +61,8 @@ public final class ProofService {
     /** A replica may have to read blocks back before it signs them. */
     private static final Duration PATIENCE = Duration.ofSeconds(40);
 
+    private static final long TAIL_RETRY_NANOS = Duration.ofSeconds(5).toNanos();
+
     private static final Pattern TRANSACTION = Pattern.compile("[!-~]{1,128}");
     private static final TableName TRANSACTIONS = TableName.of("_tx");
 
@@ -64,6 +70,9 @@ public final class ProofService {
     private final EndorsementService endorsements;
     private final EvidenceFiles evidence;
     private final NodeShards.@Nullable ServiceLocator<MemberProofCalls> provers;
+
+    /** For each shard, {@link System#nanoTime} when another member has last failed to serve a tail. */
+    private final Map<Integer, Long> tailFailedAt = new ConcurrentHashMap<>();
 
     public ProofService(Node node, AnchorScheduler anchors) {
         NodeShards shards = node.shards();
@@ -131,6 +140,18 @@ public final class ProofService {
      * @param beforeReading runs after the wait for a root, and before the page takes memory; it may run twice
      */
     public StateProof state(LedgerTarget target, StateRequest request, Runnable beforeReading) throws IOException {
+        return state(target, request, null, beforeReading).page();
+    }
+
+    /**
+     * As {@link #state(LedgerTarget, StateRequest, Runnable)}. Rights are granted for whole tables, so the caller could get
+     * each receipt of a tail by itself.
+     *
+     * @param known the tail that the caller has checked last; null if it takes none
+     */
+    public TailedProof state(
+            LedgerTarget target, StateRequest request, TailedProof.@Nullable Known known, Runnable beforeReading)
+            throws IOException {
         boolean unused = seesValue(target.guard().now(), request.table());
         switch (request.kind()) {
             case KEY, HISTORY -> target.guard().logRead("proof", request.table(), request.key());
@@ -139,13 +160,31 @@ public final class ProofService {
                 target.guard().logRead("proof", request.table(), KeyRange.between(request.key(), request.end()));
         }
         boolean here = isHere(target);
-        if (!here) {
+        TailedProof proof;
+        if (here) {
+            LedgerProver prover = new LedgerProver(node.ledger(target.shard()), node.shards(), false);
+            proof = known == null
+                    ? new TailedProof(prover.state(request, beforeReading), null)
+                    : prover.stateWithTail(request, known, beforeReading);
+        } else {
             beforeReading.run();
+            proof = stateOfAnother(target.shard(), request, known);
         }
-        StateProof proof = here
-                ? new LedgerProver(node.ledger(target.shard()), node.shards(), false).state(request, beforeReading)
-                : ask(target.shard(), prover -> prover.state(request));
         return seesValue(here ? target.guard().now() : reader(target), request.table()) ? proof : proof.withheld();
+    }
+
+    /** A member of an older release does not serve tails. So after a failed attempt, the shard is not asked for a while. */
+    private TailedProof stateOfAnother(int shard, StateRequest request, TailedProof.@Nullable Known known)
+            throws IOException {
+        Long failed = tailFailedAt.get(shard);
+        if (known != null && provers != null && (failed == null || System.nanoTime() - failed > TAIL_RETRY_NANOS)) {
+            try {
+                return provers.service().tryRemote(shard, prover -> prover.stateWithTail(request, known));
+            } catch (NotServedException | OutcomeUnknownException e) {
+                tailFailedAt.put(shard, System.nanoTime());
+            }
+        }
+        return new TailedProof(ask(shard, prover -> prover.state(request)), null);
     }
 
     /** Waits until the next proof of a ledger covers every acknowledged write. Other members do that by themselves. */

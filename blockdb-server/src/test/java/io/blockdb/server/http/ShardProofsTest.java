@@ -30,6 +30,8 @@ import io.blockdb.proof.StateProof;
 import io.blockdb.proof.StateQuestion;
 import io.blockdb.proof.StateVerifier;
 import io.blockdb.proof.VerifierKey;
+import io.blockdb.proof.evidence.TailVerifier;
+import io.blockdb.proof.evidence.TailedProof;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -191,7 +193,7 @@ class ShardProofsTest {
     @Test
     @Tag("full")
     void membersProveShardsThatTheyDoNotHold() throws Exception {
-        try (ShardedServers cluster = new ShardedServers(temp, 2, Map.of())) {
+        try (ShardedServers cluster = new ShardedServers(temp, 2, Map.of("database.checkpoint_interval", "0"))) {
             cluster.growTo(4);
             RunningServer lacking = cluster.member(IntStream.range(0, 4)
                     .filter(member -> !cluster.holds(member, 1))
@@ -224,7 +226,32 @@ class ShardProofsTest {
             assertThrows(
                     ProofException.class,
                     () -> StateVerifier.verify(state(lacking, state), question, keys(lacking, 2)));
+            rootAndCountEachHaveTheThreshold(lacking, key);
         }
+    }
+
+    /** With at_least, the answer has a tail however old the root is. */
+    private static void rootAndCountEachHaveTheThreshold(RunningServer server, String key) throws Exception {
+        String put = "{\"table\":\"t\",\"key\":\"" + key + "\",\"value\":\"new\"}";
+        long blocks = Long.parseLong(good(server.post("/api/v1/put", put)).field("height")) + 1;
+        StateQuestion question = StateQuestion.key(TABLE, key.getBytes(UTF_8)).atLeast(blocks);
+        String path = "/api/v1/state/key/" + key + "?table=t&_tail=0.0&at_least=" + blocks;
+        TailedProof all = TailedProof.parse(
+                good(server.get(path + "&cosigned=true")).body().getBytes(UTF_8));
+        Keyring two = keys(server, 2);
+        TailVerifier.Result result = TailVerifier.verify(all, question, two, null);
+        assertEquals("new", new String(result.newest().value(), UTF_8));
+        assertEquals(1, result.tail().entries().size());
+
+        TailedProof one = TailedProof.parse(good(server.get(path)).body().getBytes(UTF_8));
+        for (TailedProof half :
+                List.of(new TailedProof(all.page(), one.tail()), new TailedProof(one.page(), all.tail()))) {
+            assertEquals(
+                    ProofException.Step.CHECKPOINT,
+                    assertThrows(ProofException.class, () -> TailVerifier.verify(half, question, two, null))
+                            .step());
+        }
+        assertEquals(400, server.get(path.replace("0.0", "yes")).status());
     }
 
     private static StateProof state(RunningServer server, String path, String... headers) throws Exception {

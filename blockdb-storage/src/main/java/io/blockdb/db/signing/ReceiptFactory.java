@@ -46,6 +46,10 @@ public final class ReceiptFactory {
      * @throws IOException if something could not be read, or the tree is not available ({@link LedgerTree#failure})
      */
     public Receipt of(long sequence, Checkpoint covering) throws IOException {
+        return of(sequence, covering, true);
+    }
+
+    Receipt of(long sequence, Checkpoint covering, boolean withValue) throws IOException {
         checkOurs(covering);
         ReceiptBlockCache.CachedBlock kept = blocks.of(sequence);
         LedgerBlock block = kept.block();
@@ -56,7 +60,7 @@ public final class ReceiptFactory {
         }
         int index = (int) (sequence - block.header().firstSequence());
         EntryLeaf leaf = block.leaf(index);
-        StoredValue value = value(block, index, leaf, sequence);
+        StoredValue value = withValue ? value(block, index, leaf, sequence) : null;
         Receipt receipt = new Receipt(
                 leaf.table().toString(),
                 leaf.key(),

@@ -176,6 +176,11 @@ public final class SigningService {
         return receipts.of(sequence, covering);
     }
 
+    /** As {@link #receipt(long, Checkpoint)}. It neither reads nor shows the value. */
+    public Receipt receiptWithoutValue(long sequence, Checkpoint covering) throws IOException {
+        return receipts.of(sequence, covering, false);
+    }
+
     /** As {@code Engine.bodyOf}. */
     public LedgerBlock bodyOf(long sequence) throws IOException {
         return receipts.blocks.of(sequence).block();
@@ -315,6 +320,12 @@ public final class SigningService {
     public Checkpoint signCount(Checkpoint tree, EntryCount count) throws IOException {
         requireWritableForEvidence();
         return checkpointer.sign(tree, count);
+    }
+
+    /** Signs a count that the caller has made, with the tree that ends where the count does. */
+    public Checkpoint signCount(EntryCount count) throws IOException {
+        long blocks = count.end();
+        return signCount(checkpointer.checkpointOf(blocks, open.ledger().tree().rootAt(blocks)), count);
     }
 
     private void requireWritableForEvidence() throws IOException {

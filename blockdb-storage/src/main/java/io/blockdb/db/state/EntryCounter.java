@@ -17,11 +17,14 @@ import java.util.Deque;
  * Counts the entries of a table in a range of blocks. One call reads a limited part of the ledger, and the next call
  * continues there. Blocks never change, so what was counted stays true.
  *
- * <p>Threading: any thread. One counts at a time.
+ * <p>Threading: any thread. One long count runs at a time, and short ones do not wait for it.
  */
 public final class EntryCounter {
     /** Reading this much takes a few seconds, so another member answers before its caller gives up. */
     public static final long BYTES_PER_CALL = 256 << 20;
+
+    /** A count that reads less than this is short. */
+    public static final long SHORT_BYTES = 8 << 20;
 
     private static final int REMEMBERED_MAX = 64;
 
@@ -42,7 +45,7 @@ public final class EntryCounter {
      *
      * @throws CheckpointPendingException if another call must read the rest
      */
-    public synchronized long count(TableName table, long start, long end) throws IOException {
+    public long count(TableName table, long start, long end) throws IOException {
         long blocks = state.published().blocks();
         if (start < 1 || start > end || end > blocks) {
             throw new IllegalArgumentException(
@@ -51,20 +54,31 @@ public final class EntryCounter {
         TableScanner scanner = state.scanner();
         long first = scanner.pointAt(start).entries();
         LedgerPoint goal = scanner.pointAt(end);
+        Progress progress = read(new Progress(table, first, first, 0), goal, Math.min(bytesPerCall, SHORT_BYTES));
+        return progress.reached < goal.entries() ? countLong(table, first, goal) : progress.entries;
+    }
+
+    private Progress read(Progress from, LedgerPoint goal, long bytesMax) throws IOException {
+        Progress progress = from;
+        for (long bytes = 0; progress.reached < goal.entries() && bytes < bytesMax; ) {
+            TableScanner.Part part = state.scanner().read(from.table, progress.reached, goal);
+            progress = new Progress(
+                    from.table,
+                    from.first,
+                    part.end().entries(),
+                    progress.entries + part.entries().size());
+            bytes += part.bytes();
+        }
+        return progress;
+    }
+
+    private synchronized long countLong(TableName table, long first, LedgerPoint goal) throws IOException {
         Progress progress = remembered.stream()
                 .filter(each -> each.table.equals(table) && each.first == first && each.reached <= goal.entries())
                 .max(Comparator.comparingLong(Progress::reached))
                 .orElse(new Progress(table, first, first, 0));
         remembered.remove(progress);
-        for (long bytes = 0; progress.reached < goal.entries() && bytes < bytesPerCall; ) {
-            TableScanner.Part part = scanner.read(table, progress.reached, goal);
-            progress = new Progress(
-                    table,
-                    first,
-                    part.end().entries(),
-                    progress.entries + part.entries().size());
-            bytes += part.bytes();
-        }
+        progress = read(progress, goal, bytesPerCall);
         remembered.addLast(progress);
         if (remembered.size() > REMEMBERED_MAX) {
             remembered.removeFirst();

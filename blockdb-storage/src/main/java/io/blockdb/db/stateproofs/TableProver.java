@@ -31,6 +31,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -66,6 +67,7 @@ final class TableProver {
     private final ReentrantLock lock = new ReentrantLock(true);
 
     private final Lag lag;
+    final TailProver tails;
 
     /** Until the first root, the sequence at which proofs were switched on; then 0. */
     private volatile long firstBuildEnd;
@@ -76,11 +78,11 @@ final class TableProver {
     /** The most blocks that a request has needed. */
     private final AtomicLong neededMax = new AtomicLong();
 
-    // Guarded by the lock.
+    // Changed under the lock.
     private final TableRuns runs;
     private final StateRootChecker roots;
-    private long rootSeenAt;
-    private boolean rootSeen;
+    private volatile long rootSeenAt;
+    private volatile boolean rootSeen;
     private boolean followed;
 
     /** The last confirmation. It is a user of its runs. Guarded by this object. */
@@ -132,6 +134,7 @@ final class TableProver {
         this.runs = new TableRuns(state, files, entries);
         this.roots = new StateRootChecker(state, table, runs);
         this.rootSeenAt = clock.nanos();
+        this.tails = new TailProver(state, this, signing);
     }
 
     static RefusedException notProved(TableName table) {
@@ -162,7 +165,7 @@ final class TableProver {
         return unlockAfter(work);
     }
 
-    private void lockSoon(ReentrantLock awaited) throws CheckpointPendingException {
+    void lockSoon(ReentrantLock awaited) throws CheckpointPendingException {
         try {
             if (!awaited.tryLock() && !awaited.tryLock(PATIENCE_SECONDS, TimeUnit.SECONDS)) {
                 throw pending();
@@ -200,7 +203,7 @@ final class TableProver {
 
     // ---- Roots
 
-    private Revision entry() throws IOException {
+    Revision entry() throws IOException {
         Revision entry = StateRootChecker.entryOf(state, table);
         if (entry == null || !StateRootChecker.parse(entry).proved()) {
             throw notProved(table);
@@ -396,7 +399,15 @@ final class TableProver {
 
     /** @param needed the proof must confirm at least this many blocks */
     StateProof prove(StateQuestion question, int limit, long needed, Runnable beforeReading) throws IOException {
-        PageProver prover = confirmed(needed);
+        PageProver prover = confirmed(needed, false);
+        try {
+            return page(prover, question, limit, beforeReading);
+        } finally {
+            prover.forest().release();
+        }
+    }
+
+    StateProof page(PageProver prover, StateQuestion question, int limit, Runnable beforeReading) throws IOException {
         try {
             beforeReading.run();
             return prover.prove(question, limit, signing.entries());
@@ -407,8 +418,25 @@ final class TableProver {
                 }
                 throw e;
             });
-        } finally {
-            prover.forest().release();
+        }
+    }
+
+    /** The last confirmation if it has a tail, unless this request must write the next root. The caller releases its runs. */
+    PageProver lastOrNext(long needed, Predicate<PageProver> hasTail) throws IOException {
+        PageProver last = nanosUntilNextRoot() > 0 || confirming.isLocked() ? served(1) : null;
+        if (last != null) {
+            if (hasTail.test(last)) {
+                return last;
+            }
+            last.forest().release();
+        }
+        return confirmed(needed, true);
+    }
+
+    /** Makes the next request sign a new confirmation. */
+    synchronized void forget(PageProver prover) {
+        if (isServed(prover)) {
+            serve(null);
         }
     }
 
@@ -448,7 +476,8 @@ final class TableProver {
     /** What an attempt to confirm gives: a confirmation, or how long to wait after a root. */
     private record Attempt(@Nullable PageProver prover, long sequence, long pauseNanos) {}
 
-    private PageProver confirmed(long needed) throws IOException {
+    /** @param mayLag whether the last root will do if the next one is not due yet. The caller releases the runs */
+    PageProver confirmed(long needed, boolean mayLag) throws IOException {
         Attempt attempt = new Attempt(served(needed), -1, 0);
         for (int i = 0; attempt.prover == null; i++) {
             if (i == ATTEMPTS) {
@@ -466,7 +495,7 @@ final class TableProver {
                 PageProver shared = served(needed);
                 attempt = shared != null
                         ? new Attempt(shared, -1, 0)
-                        : soon(() -> attempt(needed, waitedAfter)).run();
+                        : soon(() -> attempt(needed, waitedAfter, mayLag)).run();
             } finally {
                 confirming.unlock();
             }
@@ -480,12 +509,14 @@ final class TableProver {
      *
      * @param waitedAfter sequence of the root after which the caller has already paused
      */
-    private Work<Attempt> attempt(long needed, long waitedAfter) throws IOException {
+    private Work<Attempt> attempt(long needed, long waitedAfter, boolean mayLag) throws IOException {
         Revision entry = follow();
         if (!isCurrent(needed)) {
             long pause = entry.sequence() == waitedAfter ? 0 : nanosUntilNextRoot();
             if (pause > 0) {
-                return () -> new Attempt(null, entry.sequence(), pause);
+                return mayLag && isCurrent(1)
+                        ? attempt(1, waitedAfter, false)
+                        : () -> new Attempt(null, entry.sequence(), pause);
             }
             // Under heavy load, the request does not also wait for what was written after it came.
             writeRoot(

@@ -31,6 +31,7 @@ import io.blockdb.proof.StateConfirmation;
 import io.blockdb.proof.StateProof;
 import io.blockdb.proof.StateQuestion;
 import io.blockdb.proof.evidence.EntryCount;
+import io.blockdb.proof.evidence.TailedProof;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -333,6 +334,32 @@ public final class TableProvers implements AutoCloseable {
 
     /** As {@code ProvedTables.prove}. */
     public StateProof prove(StateQuestion question, int limit, Runnable beforeReading) throws IOException {
+        long needed = needed(question);
+        TableProver prover = of(question.table());
+        try {
+            return prover.prove(question, limit, needed, beforeReading);
+        } catch (RunDamagedException e) {
+            return prover.prove(question, limit, needed, beforeReading); // The runs are being built again.
+        }
+    }
+
+    /** As {@code ProvedTables.proveWithTail}. */
+    public TailedProof proveWithTail(StateQuestion question, TailedProof.Known known, Runnable beforeReading)
+            throws IOException {
+        if (question.kind() != StateQuestion.Kind.KEY || question.at().isPresent()) {
+            return new TailedProof(prove(question, 1, beforeReading), null);
+        }
+        long needed = needed(question);
+        TailProver tails = of(question.table()).tails;
+        try {
+            return tails.prove(question, needed, known, beforeReading);
+        } catch (RunDamagedException e) {
+            return tails.prove(question, needed, known, beforeReading);
+        }
+    }
+
+    /** The number of blocks that the answer must cover. */
+    private long needed(StateQuestion question) throws IOException {
         long blocks = state.published().blocks();
         long needed = question.at().orElse(question.atLeast() > 0 ? question.atLeast() : blocks);
         if (Math.max(needed, question.atLeast()) > blocks) {
@@ -343,12 +370,7 @@ public final class TableProvers implements AutoCloseable {
             throw new IllegalArgumentException(
                     "the state after " + needed + " blocks is older than the " + question.atLeast() + " at least");
         }
-        TableProver prover = of(question.table());
-        try {
-            return prover.prove(question, limit, needed, beforeReading);
-        } catch (RunDamagedException e) {
-            return prover.prove(question, limit, needed, beforeReading); // The runs are being built again.
-        }
+        return needed;
     }
 
     /**

@@ -4,15 +4,17 @@ import io.blockdb.base.TableName;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.ProvedTables;
 import io.blockdb.proof.EntryLeaf;
-import io.blockdb.proof.StateProof;
 import io.blockdb.proof.StateQuestion;
+import io.blockdb.proof.evidence.TailedProof;
 import io.blockdb.server.http.HttpArguments;
 import io.blockdb.server.http.HttpReplies;
 import io.blockdb.server.http.RequestMemory;
 import io.blockdb.server.http.Route;
 import io.blockdb.server.http.RouteAccess;
+import io.blockdb.server.http.json.HttpProblem;
 import io.blockdb.server.http.json.JsonByteEncoding;
 import io.blockdb.server.http.json.NameValidator;
+import io.blockdb.server.net.InputSanitizer;
 import io.blockdb.server.proofs.LedgerTarget;
 import io.blockdb.server.proofs.ProofService;
 import io.blockdb.server.proofs.StateRequest;
@@ -20,6 +22,7 @@ import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
 import java.io.IOException;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Serves proofs of state, one page for each request. LEDGER.md defines their format.
@@ -77,10 +80,22 @@ record StateResource(LedgerResolver targets, SnapshotRead reading, ProofService 
                 question.atLeast(HttpArguments.number(ctx, "at_least", 0, EntryLeaf.NUMBER_MAX, 0)),
                 (int) HttpArguments.number(ctx, "limit", 1, ProvedTables.LIMIT_MAX, StateRequest.USUAL_LIMIT),
                 HttpArguments.flag(ctx, "cosigned"));
+        TailedProof.Known known = first.kind() == StateQuestion.Kind.KEY ? knownTail(ctx) : null;
         // Only this ledger must be current. Proofs checks the right to the table.
         reading.at(ctx, new LedgerTarget(target.guard(), target.shard(), false), SnapshotRead.current(ctx), current -> {
-            StateProof proof = proofs.state(target, request, RequestMemory.of(ctx)::awaitTurn);
+            TailedProof proof = proofs.state(target, request, known, RequestMemory.of(ctx)::awaitTurn);
             HttpReplies.json(ctx, proof::writeJson);
         });
+    }
+
+    /** Null if the caller takes no tail. Older servers ignore the parameter, because of its underscore. */
+    private static TailedProof.@Nullable Known knownTail(Context ctx) {
+        String text = ctx.queryParam("_tail");
+        TailedProof.Known known = text == null ? null : TailedProof.Known.parse(text);
+        if (text != null && known == null) {
+            throw HttpProblem.invalid("_tail must be two numbers of blocks with a dot between them, such as 0.0, is '"
+                    + InputSanitizer.text(text) + "'");
+        }
+        return known;
     }
 }

@@ -1,0 +1,40 @@
+package io.blockdb.client.trust;
+
+import io.blockdb.base.LedgerId;
+import io.blockdb.base.TableName;
+import io.blockdb.proof.evidence.ProvedTail;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The newest checked tail of each table in each ledger. A get names it, so the server sends only the later entries.
+ *
+ * <p>Threading: any thread.
+ */
+final class KnownTails {
+    private static final int TAILS_MAX = 64;
+
+    private final Map<Part, ProvedTail> tails = new ConcurrentHashMap<>();
+
+    private record Part(LedgerId ledger, TableName table) {}
+
+    @Nullable
+    ProvedTail of(LedgerId ledger, TableName table) {
+        return tails.get(new Part(ledger, table));
+    }
+
+    void keep(LedgerId ledger, TableName table, ProvedTail tail) {
+        if (tails.size() > TAILS_MAX) {
+            tails.clear();
+        }
+        tails.merge(
+                new Part(ledger, table),
+                tail,
+                (kept, next) -> kept.count().treeSize() > next.count().treeSize() ? kept : next);
+    }
+
+    void forget(LedgerId ledger, TableName table) {
+        tails.remove(new Part(ledger, table));
+    }
+}

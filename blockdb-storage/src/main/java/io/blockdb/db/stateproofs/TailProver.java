@@ -1,0 +1,199 @@
+package io.blockdb.db.stateproofs;
+
+import io.blockdb.base.Hash;
+import io.blockdb.base.LedgerPoint;
+import io.blockdb.db.Revision;
+import io.blockdb.db.index.TableEntry;
+import io.blockdb.db.index.TableScanner;
+import io.blockdb.db.signing.SigningService;
+import io.blockdb.db.state.EntryCounter;
+import io.blockdb.db.state.LedgerState;
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.Receipt;
+import io.blockdb.proof.StateProof;
+import io.blockdb.proof.StateQuestion;
+import io.blockdb.proof.evidence.EntryCount;
+import io.blockdb.proof.evidence.ProvedTail;
+import io.blockdb.proof.evidence.TailedProof;
+import java.io.IOException;
+import java.lang.ref.SoftReference;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Answers a get of one proved table with the last root and the entries since, where a page alone would wait for the next
+ * root. Requests share the signed count and the receipts. It keeps no values.
+ *
+ * <p>Threading: any thread. One at a time extends the tail.
+ */
+final class TailProver {
+    /** The keys of a tail have at most this many bytes together. A receipt has its key twice, and in base64. */
+    private static final int KEY_BYTES_MAX = 64 << 10;
+
+    /** A tail spans at most this much of the ledger, so that it is a short count for the other members. */
+    private static final long LEDGER_BYTES_MAX = EntryCounter.SHORT_BYTES / 2;
+
+    private final LedgerState state;
+    private final TableProver prover;
+    private final SigningService signing;
+    private final ReentrantLock extending = new ReentrantLock();
+
+    /** Many tables may each have one, so it is given up if the heap is short. */
+    private volatile SoftReference<@Nullable Tail> last = new SoftReference<>(null);
+
+    /**
+     * The entries of the table after a confirmation.
+     *
+     * @param bytes how much of the ledger was read to find them
+     * @param signed null if the tail has become too long
+     */
+    private record Tail(
+            Checkpoint confirmation,
+            LedgerPoint end,
+            List<ProvedTail.Entry> entries,
+            long bytes,
+            @Nullable Signed signed) {}
+
+    /** @param receipts without values, by their sequences. Each is made when a request lacks it */
+    private record Signed(Checkpoint count, List<Hash> rootPath, Map<Long, Receipt> receipts) {}
+
+    TailProver(LedgerState state, TableProver prover, SigningService signing) {
+        this.state = state;
+        this.prover = prover;
+        this.signing = signing;
+    }
+
+    /** @param needed the proof must cover at least this many blocks */
+    TailedProof prove(StateQuestion question, long needed, TailedProof.Known known, Runnable beforeReading)
+            throws IOException {
+        // The second attempt has a new confirmation if the first one has outlived its key.
+        for (int attempt = 0; attempt < 2; attempt++) {
+            PageProver root = question.atLeast() > 0
+                    ? prover.confirmed(1, false)
+                    : prover.lastOrNext(needed, confirmed -> tailOf(confirmed) != null);
+            try {
+                if (root.blocks() >= needed) {
+                    return new TailedProof(prover.page(root, question, 1, beforeReading), null);
+                }
+                Tail tail = covering(root, needed);
+                if (tail != null && tail.signed != null) {
+                    StateProof page = prover.page(root, question.atLeast(0), 1, beforeReading);
+                    return answer(page, question.key(), tail.entries, tail.signed, known);
+                }
+            } finally {
+                root.forest().release();
+            }
+        }
+        return new TailedProof(prover.prove(question, 1, needed, beforeReading), null);
+    }
+
+    private @Nullable Tail tailOf(PageProver root) {
+        Tail tail = last.get();
+        return tail != null && tail.confirmation.equals(root.checkpoint()) ? tail : null;
+    }
+
+    private static boolean settles(@Nullable Tail tail, long needed) {
+        return tail != null && (tail.signed == null || tail.end.blocks() >= needed);
+    }
+
+    /** A tail that has the needed blocks or is too long. Null if none can be signed for this confirmation now. */
+    private @Nullable Tail covering(PageProver root, long needed) throws IOException {
+        Tail tail = tailOf(root);
+        if (settles(tail, needed)) {
+            return tail;
+        }
+        prover.lockSoon(extending);
+        try {
+            tail = tailOf(root);
+            if (!settles(tail, needed)) {
+                tail = extend(root, tail);
+                last = new SoftReference<>(tail);
+            }
+            return tail;
+        } finally {
+            extending.unlock();
+        }
+    }
+
+    private @Nullable Tail extend(PageProver root, @Nullable Tail before) throws IOException {
+        Checkpoint confirmation = root.checkpoint();
+        TableScanner scanner = state.scanner();
+        LedgerPoint goal = scanner.pointAt(state.published().blocks());
+        Revision unused = prover.entry(); // Fails if the proofs were switched off since the root.
+        if (goal.blocks() < confirmation.treeSize()) {
+            return null; // Its last block was signed before readers could see it.
+        }
+        LedgerPoint end = before == null ? scanner.pointAt(root.blocks()) : before.end;
+        List<ProvedTail.Entry> entries = new ArrayList<>(before == null ? List.of() : before.entries);
+        long bytes = before == null ? 0 : before.bytes;
+        long keyBytes = entries.stream().mapToLong(entry -> entry.key().length).sum();
+        Tail tooLong = new Tail(confirmation, goal, List.of(), 0, null);
+        while (end.entries() < goal.entries()) {
+            TableScanner.Part part = scanner.read(prover.table(), end.entries(), goal);
+            end = part.end();
+            bytes += part.bytes();
+            if (entries.size() + part.entries().size() > TailedProof.ENTRIES_MAX) {
+                return tooLong;
+            }
+            for (TableEntry entry : part.entries()) {
+                byte[] key = entry.checkedLeaf().key();
+                keyBytes += key.length;
+                entries.add(new ProvedTail.Entry(
+                        key, entry.sequence(), entry.header().height()));
+            }
+            if (keyBytes > KEY_BYTES_MAX || bytes > LEDGER_BYTES_MAX) {
+                return tooLong;
+            }
+        }
+        Checkpoint count = signing.signCount(
+                new EntryCount(EntryCount.hashOf(prover.table()), root.blocks(), goal.blocks(), entries.size()));
+        if (!keyOf(count).equals(keyOf(confirmation))) {
+            prover.forget(root); // Verifiers no longer accept a retired key for the present.
+            return null;
+        }
+        List<Hash> path =
+                signing.consistency(confirmation.treeSize(), goal.blocks()).path();
+        return new Tail(confirmation, goal, entries, bytes, new Signed(count, path, new ConcurrentHashMap<>()));
+    }
+
+    private static String keyOf(Checkpoint own) {
+        return own.signedNote().signatures().get(0).keyId();
+    }
+
+    private TailedProof answer(
+            StateProof page, byte[] key, List<ProvedTail.Entry> entries, Signed signed, TailedProof.Known known)
+            throws IOException {
+        long newest = -1;
+        for (ProvedTail.Entry entry : entries) {
+            newest = Arrays.equals(entry.key(), key) ? entry.sequence() : newest;
+        }
+        long end = signed.count.treeSize();
+        boolean continues = known.start() < known.end() && known.end() <= end;
+        List<Receipt> receipts = new ArrayList<>();
+        for (ProvedTail.Entry entry : entries) {
+            if (entry.sequence() == newest) {
+                receipts.add(signing.receipt(newest, signed.count));
+            } else if (!continues || !known.has(entry.height())) {
+                receipts.add(withoutValue(entry.sequence(), signed));
+            }
+        }
+        List<Hash> knownPath = continues ? signing.consistency(known.end(), end).path() : null;
+        return new TailedProof(
+                newest < 0 ? page : page.withheld(),
+                new TailedProof.Tail(signed.count.note(), signed.rootPath, knownPath, receipts));
+    }
+
+    private Receipt withoutValue(long sequence, Signed signed) throws IOException {
+        Receipt receipt = signed.receipts.get(sequence);
+        if (receipt == null) {
+            receipt = signing.receiptWithoutValue(sequence, signed.count);
+            signed.receipts.put(sequence, receipt);
+        }
+        return receipt;
+    }
+}

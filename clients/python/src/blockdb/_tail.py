@@ -60,8 +60,8 @@ class TailedPage(StatePage):
             self.growths = [Growth(self.checkpoint.tree_size, size, verifier.hashes(tail, "root_path"))]
             """From the root's checkpoint to the count, and from the known tail if the server has used that."""
             if tail["known_path"] is not None:
-                before = verifier.present(known, "the server continues a tail that this client has not named")
-                self.growths.append(Growth(before.signed.tree_size, size, verifier.hashes(tail, "known_path")))
+                before = known.signed.tree_size if known else 0
+                self.growths.append(Growth(before, size, verifier.hashes(tail, "known_path")))
 
     def check(self, question: Question, keyring: Keyring, previous: StatePage | None) -> None:
         super().check(Question(question.table, "key", question.key), keyring, previous)
@@ -120,10 +120,9 @@ class TailedPage(StatePage):
 
     def _known_entries(self, start: int) -> dict[int, tuple[bytes, int]]:
         """The entries that the client has checked before count only in the same history."""
-        if self.known is None or len(self.growths) == 1:
+        if len(self.growths) == 1:
             return {}
-        require(
-            self.growths[1].connects(self.known.signed, self.count),
-            "the count does not continue the tail that was checked before",
-        )
-        return {sequence: place for sequence, place in self.known.entries.items() if place[1] >= start}
+        unconnected = "the count does not continue the tail that was checked before"
+        known = verifier.present(self.known, unconnected)
+        require(self.growths[1].connects(known.signed, self.count), unconnected)
+        return {sequence: place for sequence, place in known.entries.items() if place[1] >= start}

@@ -49,9 +49,16 @@ final class CommandLineDriver implements Driver {
     private final Path home;
     private final Path ledgers;
     private final Path saved;
+    private final boolean savesProofs;
     private final List<String> shownKeys = new ArrayList<>();
 
     CommandLineDriver(Path home) {
+        this(home, true);
+    }
+
+    /** @param savesProofs whether a proved read saves its proof, which then has no tail */
+    CommandLineDriver(Path home, boolean savesProofs) {
+        this.savesProofs = savesProofs;
         this.home = home;
         this.ledgers = home.resolve("blockdb/ledgers");
         this.saved = home.resolve("saved");
@@ -141,7 +148,9 @@ final class CommandLineDriver implements Driver {
                     default -> List.of("tx", "run", "-", "-o", "json");
                 });
         arguments.add(question.proved() ? "--proved" : "--verified");
-        if ((question.proved() && !question.isADiff()) || question.call().equals("get")) {
+        if (question.proved()
+                ? savesProofs && !question.isADiff()
+                : question.call().equals("get")) {
             arguments.addAll(List.of(question.proved() ? "--proof" : "--receipt", saved.toString()));
         }
         if (!question.call().equals("transaction")) {
@@ -240,7 +249,9 @@ final class CommandLineDriver implements Driver {
                     List.of("check", saved.toString(), "--key", String.join(",", known), "--value", value.toString()));
             return checked.exit() == ExitCode.DONE ? "" : "The saved receipt is not valid: " + checked.err();
         }
-        return question.proved() && !question.isADiff() ? checkState(question, known, printed, rows) : "";
+        return question.proved() && savesProofs && !question.isADiff()
+                ? checkState(question, known, printed, rows)
+                : "";
     }
 
     private static boolean saysTheSameInJson(Printed printed) throws IOException {

@@ -87,7 +87,7 @@ final class TailLiesTest {
 
     @Test
     void commandLine() throws Exception {
-        face(new CommandLineDriver(Files.createTempDirectory(temp, "state")), false);
+        face(new CommandLineDriver(Files.createTempDirectory(temp, "state"), false), false);
     }
 
     @Test
@@ -167,7 +167,7 @@ final class TailLiesTest {
     private void aboutWhatTheClientKnows(Driver driver) throws Exception {
         Tail tail = tail(CHANGED);
         Tail hiding = new Tail(tail.count(), tail.rootPath(), List.of(), List.of());
-        refused(driver, task(CHANGED), new TailedProof(page(CHANGED), hiding), "checked before|has not named");
+        refused(driver, task(CHANGED), new TailedProof(page(CHANGED), hiding), "checked before");
         refused(driver, knowing(driver), new TailedProof(page(CHANGED), hiding), "lacks the receipt of the key's");
         Tail unconnected = new Tail(tail.count(), tail.rootPath(), List.of(Hash.of(new byte[32])), tail.receipts());
         refused(driver, knowing(driver), new TailedProof(page(CHANGED), unconnected), "checked before");

@@ -105,15 +105,16 @@ public final class StatePager implements Iterator<ProvedPage> {
         KnownTails tails = trusted.tails();
         ProvedTail known = tails.of(id, asked.table());
         TailedProof.Known blocks = known == null ? TailedProof.Known.NOTHING : known.blocks();
-        Newest newest = trusted.cosignedIfNeeded(
-                from -> checked(id, fetch(id, () -> from.stateWithTail(id, asked, aged, blocks)), asked, known));
+        Newest newest = trusted.cosignedIfNeeded(from ->
+                checked(id, fetch(id, () -> from.stateWithTail(id, asked, aged, blocks)), asked, known));
         TailedProof.Tail shown = newest.proof.tail();
         ProvedTail tail = newest.result.tail();
         long size = newest.result.checkpoint().treeSize();
         if (shown != null && size != blocks.end()) {
             // One of these trees is mostly the remembered one, which saves a request.
             KnownPrefixes prefixes = trusted.prefixesOf(id);
-            prefixes.offer(new ConsistencyProof(newest.result.page().checkpoint().treeSize(), size, shown.rootPath()));
+            prefixes.offer(
+                    new ConsistencyProof(newest.result.page().checkpoint().treeSize(), size, shown.rootPath()));
             if (shown.knownPath() != null) {
                 prefixes.offer(new ConsistencyProof(blocks.end(), size, shown.knownPath()));
             }

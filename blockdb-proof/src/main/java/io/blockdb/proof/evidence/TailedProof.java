@@ -32,7 +32,8 @@ public record TailedProof(StateProof page, @Nullable Tail tail) {
      * @param knownPath proves that it continues the tree of the caller's {@link Known} tail; null if that is not used
      * @param receipts under the count, by ascending sequence. They leave out what the caller knows, except the key's newest entry
      */
-    public record Tail(String count, List<Hash> rootPath, @Nullable List<Hash> knownPath, List<Receipt> receipts) {
+    public record Tail(
+            String count, List<Hash> rootPath, @Nullable List<Hash> knownPath, List<Receipt> receipts) {
         /** The same tail under a count with more signatures. */
         public Tail signedAs(String note) {
             return new Tail(

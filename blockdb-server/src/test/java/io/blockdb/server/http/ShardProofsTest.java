@@ -226,7 +226,7 @@ class ShardProofsTest {
             assertThrows(
                     ProofException.class,
                     () -> StateVerifier.verify(state(lacking, state), question, keys(lacking, 2)));
-            rootAndCountEachHaveTheThreshold(lacking, key);
+            rootAndCountEachHaveTheThreshold(lacking, cluster.key("t", "later", 1));
         }
     }
 

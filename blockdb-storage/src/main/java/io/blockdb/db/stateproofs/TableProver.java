@@ -67,7 +67,6 @@ final class TableProver {
     private final ReentrantLock lock = new ReentrantLock(true);
 
     private final Lag lag;
-    final TailProver tails;
 
     /** Until the first root, the sequence at which proofs were switched on; then 0. */
     private volatile long firstBuildEnd;
@@ -134,7 +133,6 @@ final class TableProver {
         this.runs = new TableRuns(state, files, entries);
         this.roots = new StateRootChecker(state, table, runs);
         this.rootSeenAt = clock.nanos();
-        this.tails = new TailProver(state, this, signing);
     }
 
     static RefusedException notProved(TableName table) {

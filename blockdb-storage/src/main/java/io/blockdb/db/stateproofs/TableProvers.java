@@ -79,6 +79,8 @@ public final class TableProvers implements AutoCloseable {
     /** Changed while holding this object. */
     private final Map<TableName, TableProver> tables = new ConcurrentHashMap<>();
 
+    private final Map<TableProver, TailProver> tails = new ConcurrentHashMap<>();
+
     /** A table that fails must not slow down the others, so the pause does not grow. One merge is a long step. */
     private final Duty duty = new Duty("proofs", "preparing proofs of state", this::round)
             .every(INTERVAL)
@@ -261,6 +263,7 @@ public final class TableProvers implements AutoCloseable {
                 Objects.requireNonNull(tables.remove(table)).close(false);
             }
         }
+        tails.keySet().removeIf(table -> !table.equals(tables.get(table.table())));
         found.keySet().forEach(this::open);
         if (first || removed) {
             deleteOtherRuns();
@@ -350,11 +353,11 @@ public final class TableProvers implements AutoCloseable {
             return new TailedProof(prove(question, 1, beforeReading), null);
         }
         long needed = needed(question);
-        TailProver tails = of(question.table()).tails;
+        TailProver prover = tails.computeIfAbsent(of(question.table()), table -> new TailProver(state, table, signing));
         try {
-            return tails.prove(question, needed, known, beforeReading);
+            return prover.prove(question, needed, known, beforeReading);
         } catch (RunDamagedException e) {
-            return tails.prove(question, needed, known, beforeReading);
+            return prover.prove(question, needed, known, beforeReading);
         }
     }
 

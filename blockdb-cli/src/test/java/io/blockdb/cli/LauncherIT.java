@@ -235,7 +235,8 @@ final class LauncherIT {
         boolean offered = Files.isReadable(modes) && !Files.readString(modes).contains("[never]");
         assertEquals(offered, javaArguments("X", "", "blockdb-server").contains(flag));
         for (String choice : List.of("-XX:-UseTransparentHugePages", "-XX:+UseLargePages", "-XX:+UseZGC")) {
-            assertFalse(javaArguments("JAVA_TOOL_OPTIONS", choice, "blockdb-server").contains(flag), choice);
+            assertFalse(
+                    javaArguments("JAVA_TOOL_OPTIONS", choice, "blockdb-server").contains(flag), choice);
         }
     }
 

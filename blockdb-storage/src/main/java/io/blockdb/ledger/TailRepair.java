@@ -69,7 +69,7 @@ final class TailRepair {
         }
         if (rewritten > 0) {
             notes.add("The last " + (rewritten == 1 ? "block was" : rewritten + " blocks were")
-                    + " rewritten and synced.");
+                    + " stored again, unchanged, because an earlier sync may have failed.");
         }
     }
 

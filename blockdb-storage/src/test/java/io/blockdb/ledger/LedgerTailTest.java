@@ -137,7 +137,9 @@ class LedgerTailTest extends LedgerTail {
         byte[] before = fileSystem.content(FIRST);
         long syncs = fileSystem.mutations();
         try (Ledger ledger = fixture.open(fileSystem, 1 << 20)) {
-            assertEquals(List.of("The last 3 blocks were rewritten and synced."), ledger.recoveryNotes());
+            assertEquals(
+                    List.of("The last 3 blocks were stored again, unchanged, because an earlier sync may have failed."),
+                    ledger.recoveryNotes());
             assertEquals(5, ledger.syncedBlocks());
         }
         assertTrue(fileSystem.mutations() > syncs);

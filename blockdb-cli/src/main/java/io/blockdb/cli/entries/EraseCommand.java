@@ -180,7 +180,7 @@ public final class EraseCommand extends RecordsCommand {
             return resume(format);
         }
         if (yes) {
-            throw new UsageException("--yes needs --resume");
+            throw new UsageException("--yes needs --resume, because no other erasure asks. Leave it out");
         }
         if (due) {
             return eraseDue(format);

@@ -13,7 +13,7 @@ interface Participant {
     /** Writes a batch of this shard alone. Waits for open parts that are in the way. */
     Commit write(ShardReadWriteSet readWriteSet) throws IOException;
 
-    /** Returns when the throttle lets a transaction write so many bytes. */
+    /** Returns when the throttle lets a transaction write this number of bytes. */
     void admit(long bytes) throws IOException;
 
     /**

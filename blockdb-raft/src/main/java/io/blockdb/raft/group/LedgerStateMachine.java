@@ -76,7 +76,7 @@ public final class LedgerStateMachine extends DurableStateMachine {
     /** A proposal up to this size is read sooner than another thread wakes up. */
     private static final int SMALL_BYTES = 8 << 10;
 
-    /** A follower reads so many entries before their turn, if each is at most {@link #READ_AHEAD_BYTES} long. */
+    /** A follower reads up to this number of entries before their turn, if each is at most {@link #READ_AHEAD_BYTES} long. */
     private static final int READ_AHEAD_ENTRIES = 4;
 
     private static final int READ_AHEAD_BYTES = 1 << 20;

@@ -1,7 +1,10 @@
 package io.blockdb.server.http;
 
+import static io.blockdb.testing.Await.await;
+
 import java.io.IOException;
 import java.util.List;
+import java.util.UUID;
 
 /** Provokes the responses of the routes for proofs of state and evidence files. */
 record AskingForState(Asking asking) {
@@ -17,6 +20,7 @@ record AskingForState(Asking asking) {
             asking.request(operation).with("table", "titles").expect(200);
             asking.request(operation).expect(409);
         }
+        await("an answer with a tail", this::getsTailAfterPut);
         asking.request("evidence").with("table", "titles").expect(200);
         for (String operation : List.of("evidence", "evidenceOfQuestion")) {
             asking.request(operation)
@@ -32,6 +36,20 @@ record AskingForState(Asking asking) {
         asking.request("evidence").with("key", "a").with("prefix", "b").expect(400);
         asking.request("evidenceOfQuestion").with("table", "titles").expect(200);
         asking.request("evidenceOfQuestion").with("table", "nowhere").expect(404);
+    }
+
+    /** False if the next root was due already. */
+    private boolean getsTailAfterPut() throws IOException {
+        asking.request("stateOfKey").with("table", "titles").expect(200);
+        asking.request("put")
+                .body("{\"table\":\"titles\",\"key\":\"" + UUID.randomUUID() + "\",\"value\":\"\"}")
+                .expect(201);
+        return asking.request("stateOfKey")
+                .with("table", "titles")
+                .with("_tail", "0.0")
+                .expect(200)
+                .body()
+                .contains("\"tail\":");
     }
 
     static void withoutKey(Asking asking) throws IOException {

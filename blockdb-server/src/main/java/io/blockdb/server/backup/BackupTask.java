@@ -101,8 +101,8 @@ public final class BackupTask implements AutoCloseable {
     /** Who else writes to the bucket, as a sentence; or empty. */
     private volatile String otherWriter = "";
 
-    /** The bucket has all that was written before this time, or since this node leads if that is later. */
-    private volatile long completeNanos;
+    /** The bucket has all that was written before this time. Until a leader's first upload, it is when that node started or last followed. */
+    private volatile long completeNanos = System.nanoTime();
 
     /** By shard: the blocks of this node's last complete upload. */
     private volatile List<Long> restorable = List.of();
@@ -433,12 +433,12 @@ public final class BackupTask implements AutoCloseable {
     private StepResult copy(ContinuousBackup writer, long begin, boolean last) throws IOException {
         boolean leader = node.leaderId().equals(node.nodeId());
         if (leader != leads) {
-            completeNanos = begin;
             uploadAtNanos = begin;
             writer.forget();
         }
         leads = leader;
         if (!leader) {
+            completeNanos = begin; // A new leader's lag includes the writes that it took before its first round.
             finished = last;
             uploadAtNanos = begin + interval.toNanos();
             follow(writer);

@@ -226,12 +226,15 @@ final class CommandLineIT {
         assertFalse(List.of(place.toFile().list()).toString().contains(".part"), "what is not complete is gone");
     }
 
-    /** A get loads only the classes that it needs. Others would double its time. */
+    /**
+     * A get loads only the classes that it needs. Others would double its time. SLF4J loads {@code Formatter} for a named
+     * provider, which still beats its search. So this names none, to see whether our own code loads that class.
+     */
     @Test
     void getLoadsOnlyTheClassesItNeeds() throws Exception {
         Outcome outcome = script("""
                 "$CLI" -d "$DIR" put k v > /dev/null
-                BLOCKDB_JAVA_OPTS="-Xlog:class+load=info:file=$DIR.log" "$CLI" -d "$DIR" get k
+                BLOCKDB_JAVA_OPTS="-Dslf4j.provider= -Xlog:class+load=info:file=$DIR.log" "$CLI" -d "$DIR" get k
                 """);
         assertEquals("v\n", outcome.out());
         List<String> loaded = Files.readAllLines(temp.resolve("data.log"));

@@ -4,6 +4,7 @@ import io.blockdb.base.DaemonThreads;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -49,9 +50,14 @@ public final class Relay implements AutoCloseable {
 
     /** Returns at once, and asks neither database. */
     public Status status() {
-        Duration lag = Duration.between(mover.completeUntil(), Instant.now());
+        String seen;
+        Duration lag;
+        do { // The lag must belong to the problem, which may begin or end meanwhile.
+            seen = problem;
+            lag = Duration.between(mover.completeUntil(), Instant.now());
+        } while (!Objects.equals(seen, problem));
         return new Status(
-                lag.isNegative() ? Duration.ZERO : lag, mover.moved(), isClosed() ? "the relay is closed" : problem);
+                lag.isNegative() ? Duration.ZERO : lag, mover.moved(), isClosed() ? "the relay is closed" : seen);
     }
 
     private void run() {

@@ -1,13 +1,20 @@
 package io.blockdb.server;
 
 import static io.blockdb.testing.Await.await;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertLinesMatch;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.blockdb.base.TableName;
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.Options;
+import io.blockdb.db.RevisionScope;
 import io.blockdb.server.http.RunningServer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -36,7 +43,31 @@ class FormerBackupTest {
         String body = "{\"table\":\"people\",\"key\":\"" + key + "\",\"reason\":\"17\",\"wait_ms\":0}";
         String answer = server.post("/api/v1/erase", body).body();
         assertTrue(answer.contains("\"carried_out\":true"), answer);
+        assertFalse(answer.contains("Start the server"), answer);
         return answer.matches(".*the former continuous backup [^ ]*first-backup.*");
+    }
+
+    @Test
+    void theLibraryNamesBothBackupsOfAStoppedServer() throws Exception {
+        try (RunningServer server = start("first-backup")) {
+            server.post("/api/v1/tables", "{\"name\":\"people\",\"erasable\":true}");
+            put(server, "early");
+        }
+        try (RunningServer server = start("second-backup")) {
+            put(server, "late");
+        }
+        String former = "the former continuous backup [^ ]*first-backup.* gets no erasures.*";
+        String last = "the continuous backup [^ ]*second-backup.* may still have the value.*";
+        try (BlockDb db = BlockDb.open(root.resolve("data"), Options.defaults())) {
+            assertLinesMatch(List.of(former, last), warningsOfErasing(db, "early"));
+            assertLinesMatch(List.of(last), warningsOfErasing(db, "late"));
+        }
+    }
+
+    private static List<String> warningsOfErasing(BlockDb db, String key) throws IOException {
+        return db.eraseRevisions(TableName.of("people"), key.getBytes(UTF_8), RevisionScope.ALL, "17", "")
+                .copies()
+                .warnings();
     }
 
     @Test

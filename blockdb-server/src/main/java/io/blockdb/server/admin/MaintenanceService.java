@@ -137,7 +137,7 @@ public final class MaintenanceService {
         }
 
         /**
-         * Adds the warnings that one ledger cannot give.
+         * Adds the warnings that one ledger cannot give. Those about continuous backups replace the engine's own.
          *
          * @param from no erased value has a lower sequence
          */
@@ -149,6 +149,7 @@ public final class MaintenanceService {
                 warnings.addAll(renames.warnings(target, ledger.database(), table, key));
             }
             warnings.addAll(copies.warnings());
+            warnings.removeAll(continuous.warningsWithoutServer());
             Moment now = Task.await(new LocalStore(ledger).read(ReadPoint.NOW.consistency(Consistency.EVENTUAL, 0)));
             Entry oldest = now.history(table, key, from, 1, 0).revisions().get(0);
             warnings.addAll(remaining.warnings(target.shard(), oldest.requirePlace()));

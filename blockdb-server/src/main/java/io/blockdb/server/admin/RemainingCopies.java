@@ -3,7 +3,7 @@ package io.blockdb.server.admin;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.db.LedgerKey;
-import io.blockdb.db.copies.BackupHost;
+import io.blockdb.db.copies.FormerBackups;
 import io.blockdb.server.backup.BackupTask;
 import io.blockdb.server.node.ClusterStatus;
 import io.blockdb.server.node.Node;
@@ -75,9 +75,8 @@ final class RemainingCopies {
             warnings.add(
                     "the former member '" + member + "' gets no erasures. If its directory still exists, delete it");
         }
-        membersByUrl.forEach((url, members) -> warnings.add("the former continuous backup " + url
-                + " gets no erasures. Delete it, and then empty its line in " + BackupHost.FORMER_NAME + " or "
-                + BackupHost.FILE_NAME + " on " + String.join(", ", members)));
+        membersByUrl.forEach(
+                (url, members) -> warnings.add(FormerBackups.warning(url) + " on " + String.join(", ", members)));
         return warnings;
     }
 

@@ -234,6 +234,11 @@ public final class BackupTask implements AutoCloseable {
         return host.formerUrls(micros);
     }
 
+    /** All warnings that the engine may give about continuous backups, because it does not know that a server runs. */
+    public List<String> warningsWithoutServer() throws IOException {
+        return host.formerBackups().warningsWithoutServer(0);
+    }
+
     /** How far the backup is, whichever member writes it. */
     public BackupProgress progress() {
         return progress;

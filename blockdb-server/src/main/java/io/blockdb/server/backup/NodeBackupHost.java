@@ -7,6 +7,7 @@ import io.blockdb.db.BlockDb;
 import io.blockdb.db.copies.BackupHost;
 import io.blockdb.db.copies.BackupWriterFile;
 import io.blockdb.db.copies.BackupWriterFile.Content;
+import io.blockdb.db.copies.FormerBackups;
 import io.blockdb.server.node.ClusterStatus;
 import io.blockdb.server.node.Node;
 import io.blockdb.service.Task;
@@ -22,7 +23,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -246,12 +246,13 @@ final class NodeBackupHost implements BackupHost {
 
     /** The other URLs at which this server has seen a backup that may have a block with this time. */
     synchronized List<String> formerUrls(long micros) throws IOException {
-        return Stream.concat(
-                        new FormerBackups(file.root()).having(micros).stream(),
-                        Stream.of(file.read().url()))
-                .filter(former -> !former.isEmpty() && !former.equals(url))
-                .distinct()
+        return formerBackups().having(micros).stream()
+                .filter(former -> !former.equals(url))
                 .toList();
+    }
+
+    FormerBackups formerBackups() {
+        return new FormerBackups(file.fileSystem(), file.root());
     }
 
     boolean isNewToBackup() throws IOException {
@@ -285,6 +286,6 @@ final class NodeBackupHost implements BackupHost {
         // The newest block may be ahead of the clock.
         BlockDb database = node.database();
         long newest = database.block(database.snapshot().height()).timestamp();
-        new FormerBackups(file.root()).add(former, Math.max(newest, node.clock().millis() * 1_000));
+        formerBackups().add(former, Math.max(newest, node.clock().millis() * 1_000));
     }
 }

@@ -11,6 +11,7 @@ import io.blockdb.db.RefusedException;
 import io.blockdb.db.RefusedException.Reason;
 import io.blockdb.db.Revision;
 import io.blockdb.db.copies.CopyListFile;
+import io.blockdb.db.copies.FormerBackups;
 import io.blockdb.db.erasure.overwrite.ErasureQueue;
 import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.format.SystemTables;
@@ -22,6 +23,7 @@ import io.blockdb.db.state.LedgerState;
 import io.blockdb.db.state.ReadView;
 import io.blockdb.io.FileSystem;
 import io.blockdb.ledger.LedgerBlock;
+import io.blockdb.proof.BlockHeader;
 import io.blockdb.proof.EntryLeaf;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -273,9 +275,11 @@ public final class ErasureOperations {
     }
 
     ErasureCopies copiesOf(long sequence, List<String> warnings) throws IOException {
-        List<Path> backups = new CopyListFile(fileSystem, directory.root())
-                .having(lastBlock.of(sequence).header());
-        return new ErasureCopies(quarantined(), backups, warnings);
+        BlockHeader written = lastBlock.of(sequence).header();
+        List<Path> backups = new CopyListFile(fileSystem, directory.root()).having(written);
+        List<String> all = new ArrayList<>(warnings);
+        all.addAll(new FormerBackups(fileSystem, directory.root()).warningsWithoutServer(written.timestamp()));
+        return new ErasureCopies(quarantined(), backups, all);
     }
 
     private List<Path> quarantined() throws IOException {

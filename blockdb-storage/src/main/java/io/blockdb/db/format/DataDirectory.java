@@ -59,6 +59,8 @@ public final class DataDirectory implements Closeable {
 
     public static final String BACKUPS_FORMER = "BACKUPS_FORMER";
 
+    public static final String BACKUPS_FORMER_TEMPORARY = BACKUPS_FORMER + ".tmp";
+
     /** The directory in which a restore works. */
     public static final String RESTORING = "RESTORING";
 
@@ -92,6 +94,7 @@ public final class DataDirectory implements Closeable {
             BACKUP_WRITER,
             BACKUP_WRITER_TEMPORARY,
             BACKUPS_FORMER,
+            BACKUPS_FORMER_TEMPORARY,
             BreaksFile.NAME,
             BreaksFile.TEMPORARY_NAME,
             KnownBackups.FILE_NAME,

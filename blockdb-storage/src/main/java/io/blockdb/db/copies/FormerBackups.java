@@ -1,0 +1,89 @@
+package io.blockdb.db.copies;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.blockdb.db.format.DataDirectory;
+import io.blockdb.io.AtomicFileWriter;
+import io.blockdb.io.FileSystem;
+import io.blockdb.io.ReadableFile;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The continuous backups that a server has left behind. They get no more erasures, so an erasure names them. A line of the file has
+ * the time at which the server began to use another one, in microseconds since the Unix epoch, a space, and the URL.
+ *
+ * <p>Threading: any thread reads, and one at a time adds.
+ *
+ * @param root the data directory
+ */
+public record FormerBackups(FileSystem fileSystem, Path root) {
+    private static final Pattern LINE = Pattern.compile("^([0-9]{1,18}) (.+)$", Pattern.MULTILINE);
+
+    /** A longer file was not written by BlockDB. */
+    private static final int LENGTH_MAX = 16 << 20;
+
+    private String text() throws IOException {
+        Path path = root.resolve(DataDirectory.BACKUPS_FORMER);
+        if (!fileSystem.exists(path)) {
+            return "";
+        }
+        try (ReadableFile file = fileSystem.openForReading(path)) {
+            byte[] bytes = new byte[(int) Math.min(LENGTH_MAX, file.size())];
+            return new String(bytes, 0, Math.max(0, file.read(0, bytes, 0, bytes.length)), UTF_8);
+        }
+    }
+
+    public void add(String url, long micros) throws IOException {
+        // An operator edits this file, so it may not end with a line break.
+        byte[] bytes = (text() + "\n" + micros + " " + url).getBytes(UTF_8);
+        AtomicFileWriter.write(
+                fileSystem,
+                root,
+                DataDirectory.BACKUPS_FORMER,
+                DataDirectory.BACKUPS_FORMER_TEMPORARY,
+                bytes,
+                bytes.length);
+    }
+
+    /** The URLs of the backups that may have a block with this time. They include the one that the server has used last. */
+    public List<String> having(long micros) throws IOException {
+        Set<String> urls = new LinkedHashSet<>();
+        for (Matcher line = LINE.matcher(text()); line.find(); ) {
+            if (Long.parseLong(line.group(1)) >= micros) {
+                urls.add(line.group(2));
+            }
+        }
+        String last = lastUrl();
+        if (!last.isEmpty()) {
+            urls.add(last);
+        }
+        return List.copyOf(urls);
+    }
+
+    private String lastUrl() throws IOException {
+        return new BackupWriterFile(fileSystem, root).read().url();
+    }
+
+    /** The warnings for a value with this time that is erased while the server is stopped. */
+    public List<String> warningsWithoutServer(long micros) throws IOException {
+        String last = lastUrl();
+        return having(micros).stream()
+                .map(url -> url.equals(last)
+                        ? "the continuous backup " + url + " may still have the value. Start the server with this"
+                                + " backup.url, and wait until 'erase --pending' lists nothing"
+                        : warning(url))
+                .toList();
+    }
+
+    /** The warning for a backup that no server writes any more. */
+    public static String warning(String url) {
+        return "the former continuous backup " + url + " gets no erasures. Delete it, and then empty its line in "
+                + DataDirectory.BACKUPS_FORMER + " or " + DataDirectory.BACKUP_WRITER;
+    }
+}

@@ -93,7 +93,7 @@ final class DefinitionsExport {
         Map<TableName, byte[]> placeholders = new HashMap<>();
         FollowedTables.all(snapshot).forEach(table -> placeholders.put(table, FollowedTables.erasedRow()));
         if (!withRecords && definitions.tables().stream().anyMatch(table -> placeholders.containsKey(table.name()))) {
-            messages.warning("without the records, 'follow' begins anew in the new database. It then "
+            messages.warning("without the records, 'follow' starts again in the new database. It then "
                     + (only == null
                             ? "keeps the excluded columns, but does not know"
                             : "knows neither the excluded columns nor")

@@ -100,7 +100,7 @@ final class Till {
         return !closing.await(PAUSE_MILLIS, TimeUnit.MILLISECONDS);
     }
 
-    /** The till connects anew when the operator has handed out other addresses, keys or certificates. */
+    /** The till reconnects when the operator has handed out other addresses, keys or certificates. */
     private List<Object> settings(List<Machine> machines) throws IOException {
         Deployment database = books.database();
         return List.of(

@@ -87,7 +87,7 @@ final class Warehouse implements AutoCloseable {
             }
             if (behind) {
                 postgres = former;
-                // A break is told in whole seconds.
+                // The warning of a break has only whole seconds.
                 MovableClock.advance(Duration.ofSeconds(2));
                 Object amount = rows.get(0).get(column);
                 takeDeliveries(books, rows.subList(0, 1));

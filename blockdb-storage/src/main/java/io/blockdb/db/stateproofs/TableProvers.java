@@ -96,7 +96,7 @@ public final class TableProvers implements AutoCloseable {
 
     /**
      * {@link #tables} reflects the entries of {@code _state} before this sequence. Empty while the next round must list the
-     * tables anew: at the start, after a failure, and after a table was found switched off. Only {@link #round} changes it.
+     * tables again: at the start, after a failure, and after a table was found switched off. Only {@link #round} changes it.
      */
     private volatile OptionalLong listedUntil = OptionalLong.empty();
 

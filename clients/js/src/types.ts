@@ -286,10 +286,10 @@ export interface Page<T> {
   cursor?: string;
 }
 
-/** What the server says about an unverified `diff` or `activity`, once a page is fetched. Otherwise both are empty. */
+/** What the server says about an unverified list, once a page is fetched. */
 export interface SearchNotes {
   searched: string;
-  /** What it could not search. Show them, because the list may lack entries. */
+  /** What it could not search, or has left out. Show them, because the list may lack entries. */
   warnings: string[];
   /** The times of the period in which the ledger may have missed changes, in sentences. Show them too. */
   breaks: string[];

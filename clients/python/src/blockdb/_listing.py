@@ -80,7 +80,7 @@ class Listing(Iterator[T]):
 
     @property
     def warnings(self) -> tuple[str, ...]:
-        """As `searched`, for what the server could not search. Show them, because the list may lack entries."""
+        """What the server could not search, or has left out. Show them, because the list may lack entries."""
         return self._paging.warnings
 
     @property

@@ -2,6 +2,7 @@ package io.blockdb.server.grpc;
 
 import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import io.blockdb.db.Hits;
+import io.blockdb.db.KeyRange;
 import io.blockdb.db.Query;
 import io.blockdb.server.config.LimitSettings;
 import io.blockdb.server.net.RequestLimits;
@@ -60,9 +61,9 @@ record FindMethod(GrpcArguments asked, Duration timeout, RequestLimits requests)
         GuardedStore store = GrpcArguments.store(call, query.table());
         Search search = new Search(this, call, query, request);
         ReadPoint at = GrpcArguments.at(call, store, request.getOptions(), false);
-        return GrpcArguments.breaks(call, store, query.table(), at)
-                .thenCompose(breaks -> {
-                    search.unsentBreaks = breaks;
+        return ListWarnings.of(call, store, query.table(), at, KeyRange.all())
+                .thenCompose(warnings -> {
+                    search.unsent = warnings;
                     return store.read(at);
                 })
                 .thenCompose(moment -> call.repeat(() -> {
@@ -106,7 +107,7 @@ record FindMethod(GrpcArguments asked, Duration timeout, RequestLimits requests)
         private final Queue<SearchResultPage.Hit> hits = new ArrayDeque<>();
         private final Queue<Hits.Group> groups = new ArrayDeque<>();
         private byte @Nullable [] position;
-        private List<String> unsentBreaks = List.of();
+        private ListWarnings unsent = ListWarnings.NONE;
         private String index = "";
         private long left;
 
@@ -120,8 +121,9 @@ record FindMethod(GrpcArguments asked, Duration timeout, RequestLimits requests)
 
         /** Sends the next message, and completes with whether another one follows. */
         CompletableFuture<Boolean> next(Moment moment) throws IOException {
-            FindResponse.Builder answer = FindResponse.newBuilder().addAllBreaks(unsentBreaks);
-            unsentBreaks = List.of();
+            FindResponse.Builder answer =
+                    FindResponse.newBuilder().addAllBreaks(unsent.breaks()).addAllWarnings(unsent.expiry());
+            unsent = ListWarnings.NONE;
             if (hits.isEmpty() && groups.isEmpty()) {
                 search(moment, answer);
             }

@@ -41,12 +41,12 @@ final class GrpcScanCursor {
         this.left = GrpcArguments.limit(request.getLimit());
     }
 
-    /** Sends the next message, and completes with whether another one follows. The first one has the breaks. */
-    CompletableFuture<Boolean> next(Moment moment, List<String> breaks) throws IOException {
+    /** Sends the next message, and completes with whether another one follows. The first one has the warnings. */
+    CompletableFuture<Boolean> next(Moment moment, ListWarnings warnings) throws IOException {
         store.check(table, false);
         ScanResponse.Builder answer = ScanResponse.newBuilder();
         if (!begun) {
-            answer.addAllBreaks(breaks);
+            answer.addAllBreaks(warnings.breaks()).addAllWarnings(request.getExpired() ? List.of() : warnings.expiry());
             begun = true;
         }
         int wanted = (int) Math.min(left, ENTRIES_MAX);

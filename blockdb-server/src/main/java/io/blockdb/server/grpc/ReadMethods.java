@@ -42,7 +42,10 @@ record ReadMethods(GrpcArguments asked, ProofMethods proofs) {
         return Task.after(moment, call.workers(), () -> {
             Entry entry = moment.join().get(table, key, EntryDetail.AUTHOR);
             if (entry == null) {
-                throw GrpcMessages.notFound(key, breaks.join());
+                Task<GetResponse> refusal = () -> {
+                    throw GrpcMessages.notFound(key, store.absenceWarnings(table, at, key));
+                };
+                return at.isTime() ? Task.later(call.threads(), refusal) : Task.now(refusal);
             }
             Revision revision = entry.revision();
             if (revision.value() == null) {
@@ -64,9 +67,9 @@ record ReadMethods(GrpcArguments asked, ProofMethods proofs) {
         GuardedStore store = GrpcArguments.store(call, table);
         GrpcScanCursor listing = new GrpcScanCursor(call, store, table, request);
         ReadPoint at = GrpcArguments.at(call, store, request.getOptions(), false);
-        return GrpcArguments.breaks(call, store, table, at)
-                .thenCompose(breaks ->
-                        store.read(at).thenCompose(moment -> call.repeat(() -> listing.next(moment, breaks))));
+        return ListWarnings.of(call, store, table, at, GrpcArguments.range(request.getRange()))
+                .thenCompose(warnings ->
+                        store.read(at).thenCompose(moment -> call.repeat(() -> listing.next(moment, warnings))));
     }
 
     private CompletableFuture<Void> history(GrpcCall call, HistoryRequest request) throws IOException {

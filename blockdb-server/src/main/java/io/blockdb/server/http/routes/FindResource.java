@@ -1,6 +1,7 @@
 package io.blockdb.server.http.routes;
 
 import com.fasterxml.jackson.core.JsonGenerator;
+import io.blockdb.db.KeyRange;
 import io.blockdb.db.Query;
 import io.blockdb.server.config.LimitSettings;
 import io.blockdb.server.http.HttpArguments;
@@ -49,10 +50,12 @@ record FindResource(LedgerResolver targets, SnapshotRead reading, Duration timeo
             EntryDetail needed = detail == EntryDetail.KEY && !query.fields().isEmpty() ? EntryDetail.VALUE : detail;
             SearchResultPage found = search(page.moment(), query.after(page.position()), needed, deadline);
             List<String> breaks = SnapshotRead.breaks(ctx, target, query.table());
+            List<String> warnings = SnapshotRead.expiryWarnings(ctx, target, query.table(), KeyRange.all());
             HttpReplies.large(ctx, json -> {
                 json.writeStringField("table", query.table().toString());
                 page.writeHead(json);
                 DiffResource.writeBreaks(json, breaks);
+                MaintenanceResource.writeWarnings(json, warnings);
                 json.writeStringField("index", found.index());
                 json.writeNumberField("examined", found.examined());
                 SearchResultJson.gaps(json, found.gaps());

@@ -62,10 +62,10 @@ record ReadResource(LedgerResolver targets, SnapshotRead reading, ProofService p
         ReadPoint at = SnapshotRead.asked(ctx, target, true).only(table, key);
         reading.at(ctx, target, at, moment -> {
             Entry found = moment.get(table, key, raw ? EntryDetail.PLACE : EntryDetail.AUTHOR);
-            List<String> breaks = target.store().breakWarningsAt(table, at);
             if (found == null) {
-                throw EntryJson.notFound(key).warning(breaks);
+                throw EntryJson.notFound(key).warning(target.store().absenceWarnings(table, at, key));
             }
+            List<String> breaks = target.store().breakWarningsAt(table, at);
             byte[] value = EntryJson.value(key, found);
             long sequence = found.revision().sequence();
             ctx.header("Cache-Control", "no-cache");

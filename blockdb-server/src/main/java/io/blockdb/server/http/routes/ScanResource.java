@@ -55,11 +55,13 @@ record ScanResource(LedgerResolver targets, SnapshotRead reading) {
             StoreScan scan =
                     new StoreScan(table, rest(range, page.position(), reverse), detail, reverse, expired, limit);
             List<String> breaks = SnapshotRead.breaks(ctx, target, table);
+            List<String> warnings = expired ? List.of() : SnapshotRead.expiryWarnings(ctx, target, table, range);
             try (ScanCursor entries = page.moment().scan(scan)) {
                 HttpReplies.large(ctx, json -> {
                     json.writeStringField("table", table.toString());
                     page.writeHead(json);
                     DiffResource.writeBreaks(json, breaks);
+                    MaintenanceResource.writeWarnings(json, warnings);
                     page.writeCursor(json, counting ? count(json, entries) : list(json, entries, scan, encoding));
                 });
             }

@@ -2,6 +2,7 @@ package io.blockdb.server.http.routes;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.blockdb.base.TableName;
+import io.blockdb.db.KeyRange;
 import io.blockdb.server.config.LimitSettings;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.http.HttpArguments;
@@ -201,6 +202,12 @@ final class SnapshotRead {
     /** For the first page of a listing at a past time, the breaks up to that time. */
     static List<String> breaks(Context ctx, LedgerTarget target, TableName table) throws IOException {
         return cursor(ctx) == null ? target.store().breakWarningsAt(table, asked(ctx, target, false)) : List.of();
+    }
+
+    /** For the same page, the warning that records of a range have expired since. */
+    static List<String> expiryWarnings(Context ctx, LedgerTarget target, TableName table, KeyRange range)
+            throws IOException {
+        return cursor(ctx) == null ? target.store().expiryWarnings(table, asked(ctx, target, false), range) : List.of();
     }
 
     /** Reads the only page of a listing of tables or holds. */

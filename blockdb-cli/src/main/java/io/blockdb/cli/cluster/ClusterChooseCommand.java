@@ -5,6 +5,7 @@ import io.blockdb.cli.options.Confirmation;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.MemberFiles;
+import io.blockdb.db.copies.BackupEnd;
 import io.blockdb.text.Text;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
@@ -73,7 +74,9 @@ final class ClusterChooseCommand extends BaseCommand {
                             + (path.contains(" ") ? '"' + path + '"' : path)
                             + " cluster compare WINNER' prints the commands that repeat them."
                             + " WINNER is a data directory with the other history");
-            messages().note("if the continuous backup has this history, give the servers another backup.url");
+            messages()
+                    .note("if the continuous backup has this history, give the servers another backup.url. "
+                            + BackupEnd.WHEN_LEFT_BEHIND);
             messages().note("erasures do not overwrite values in that directory: move it away, or delete it");
         }
         return ExitCode.DONE;

@@ -293,7 +293,10 @@ final class ServerConnectionsIT {
             }
             for (Future<RawHttp.Answer> one : all) {
                 RawHttp.Answer answer = one.get();
-                assertTrue(List.of(201, 408, 429, 503).contains(answer.status()), () -> "answered: " + answer.text());
+                // On a busy machine, a body takes longer than this server's short body_timeout.
+                boolean late = answer.status() == 400 && answer.text().contains("arrived too slowly");
+                assertTrue(
+                        late || List.of(201, 429, 503).contains(answer.status()), () -> "answered: " + answer.text());
             }
         } finally {
             threads.shutdownNow();

@@ -3,6 +3,7 @@ package io.blockdb.cli;
 import static io.blockdb.testing.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertLinesMatch;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -159,9 +160,11 @@ final class ServerLauncherIT {
                     temp.resolve("db").toString());
 
             assertEquals(3, outcome.exit());
-            assertEquals(
-                    "Error: cannot listen on 127.0.0.1:" + taken.getLocalPort() + ": Address already in use\n",
-                    outcome.err());
+            assertLinesMatch(
+                    List.of(
+                            ".* has no database, so a new one begins.*",
+                            "Error: cannot listen on 127.0.0.1:" + taken.getLocalPort() + ": Address already in use"),
+                    outcome.err().lines().toList());
         }
     }
 

@@ -80,6 +80,7 @@ class KilledLeaderTest {
         }
     }
 
+    /** Returns once the member has started. Beside other tests, a new JVM can take most of the time that a cluster gets to form. */
     private static Process process(Members members, String name) throws IOException {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -92,9 +93,10 @@ class KilledLeaderTest {
                 Integer.toString(members.ports.get(name)),
                 members.directory(name).toString()));
         command.addAll(members.peersOf(name));
-        return new ProcessBuilder(command)
-                .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+        Process process = new ProcessBuilder(command)
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();
+        assertTrue(process.getInputStream().read() >= 0, "the process of the member has ended");
+        return process;
     }
 }

@@ -2,16 +2,20 @@ package io.blockdb.raft;
 
 import io.blockdb.raft.group.MemberConfig;
 import java.io.IOException;
+import java.io.OutputStream;
+import java.io.PrintStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 
-/** A member in a process of its own, which can be killed. It ends when its standard input does. */
+/** A member in a process of its own, which can be killed. It prints a line once it has started, and ends when its input does. */
 public final class MemberProcess {
     private MemberProcess() {}
 
     /** Arguments: name, port, directory, and the addresses of the other members. */
     public static void main(String[] arguments) throws IOException {
+        PrintStream parent = System.out;
+        System.setOut(new PrintStream(OutputStream.nullOutputStream())); // Nobody reads the log.
         int port = Integer.parseInt(arguments[1]);
         RaftMember.start(new MemberConfig(
                 arguments[0],
@@ -24,6 +28,7 @@ public final class MemberProcess {
                 Duration.ofMillis(500),
                 Path.of(arguments[2]),
                 Members.OPTIONS));
+        parent.println();
         while (System.in.read() >= 0) {
             // Only the end matters.
         }

@@ -140,7 +140,8 @@ public abstract class ActivityContract extends OldQueueContract {
         TableName position = TableName.of("shop_position");
         TableName records = TableName.of("shop_transactions");
         TableName ownerless = TableName.of("bank_transactions");
-        for (TableName table : List.of(position, records, ownerless)) {
+        List<TableName> tables = List.of(position, records, ownerless);
+        for (TableName table : tables) {
             store().define(new Operation.CreateTable(table, TablePolicy.VERSIONED, false), "");
         }
         ReadPoint from = ReadPoint.NOW.cut(read(ReadPoint.NOW).cut());
@@ -165,8 +166,8 @@ public abstract class ActivityContract extends OldQueueContract {
             do {
                 ActivityResult result = read(ReadPoint.NOW)
                         .activity(new ActivityRequest(from, ReadPoint.NOW, query, cursor, true), id -> true);
-                result.toActivity()
-                        .entries()
+                result.toActivity().entries().stream()
+                        .filter(entry -> tables.contains(entry.table()))
                         .forEach(entry ->
                                 shown.add(entry.table() + " " + new String(entry.key(), UTF_8) + " " + entry.kind()));
                 hidden += result.hidden();

@@ -45,8 +45,10 @@ public final class Seed implements AfterEachCallback {
         Long seed = DRAWN.get();
         DRAWN.remove();
         if (seed != null && context.getExecutionException().isPresent()) {
-            String type = context.getRequiredTestClass().getSimpleName();
-            String test = type + "#" + context.getRequiredTestMethod().getName();
+            Class<?> failed = context.getRequiredTestClass();
+            String type = failed.getNestHost().getSimpleName();
+            String nested = failed.isMemberClass() ? "\\$" + failed.getSimpleName() : "";
+            String test = type + nested + "#" + context.getRequiredTestMethod().getName();
             // Maven runs the tests of a module in its folder.
             Path module = Path.of("").toAbsolutePath().getFileName();
             String goal = type.endsWith("IT") ? "verify -Dit.test=" : "test -Dtest=";

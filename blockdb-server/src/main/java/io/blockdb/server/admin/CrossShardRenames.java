@@ -20,7 +20,7 @@ import java.util.Set;
 
 /**
  * Names the keys in other shards to or from which {@code RENAME} has moved a value. The engine sees only its own ledger. Such a
- * rename is a transaction of one put and one delete, and its bundle has both.
+ * rename is a put and a delete in one transaction, whose bundle has both. The bundle has no values, so a named key is only a candidate.
  *
  * <p>Threading: any thread.
  */
@@ -31,15 +31,17 @@ record CrossShardRenames(ProofService proofs) {
     /** Each bundle costs a call to every shard. */
     private static final int BUNDLES_MAX = 20;
 
+    private static final int NAMED_MAX = 20;
+
     /** The warnings for the newest revisions of a key. It never fails, because the erasure has succeeded. */
     List<String> warnings(LedgerTarget target, BlockDb db, TableName table, byte[] key) {
         Set<String> warnings = new LinkedHashSet<>();
         try {
             for (String id : RedisCopies.arePossibleIn(table) ? transactions(db, table, key) : List.<String>of()) {
                 List<EntryLeaf> writes = writes(proofs.bundle(target.guard(), id, false), table);
-                if (writes.size() == 2 && writes.get(0).kind() != writes.get(1).kind()) {
-                    EntryLeaf other = writes.get(Arrays.equals(writes.get(0).key(), key) ? 1 : 0);
-                    if (target.guard().store().shardOf(table, other.key()) != target.shard()) {
+                for (EntryLeaf other : counterparts(writes, key)) {
+                    if (warnings.size() < NAMED_MAX
+                            && target.guard().store().shardOf(table, other.key()) != target.shard()) {
                         warnings.add(RedisCopies.warning(other.key()));
                     }
                 }
@@ -48,6 +50,14 @@ record CrossShardRenames(ProofService proofs) {
             warnings.add("the search for renamed keys in other shards has failed: " + e.getMessage());
         }
         return List.copyOf(warnings);
+    }
+
+    /** The deletes of a transaction that has put the key, or the puts of one that has deleted it. */
+    private static List<EntryLeaf> counterparts(List<EntryLeaf> writes, byte[] key) {
+        return writes.stream()
+                .filter(own -> Arrays.equals(own.key(), key))
+                .flatMap(own -> writes.stream().filter(other -> other.kind() != own.kind()))
+                .toList();
     }
 
     private static List<String> transactions(BlockDb db, TableName table, byte[] key) throws IOException {

@@ -380,6 +380,12 @@ class RedisServerTest {
                 assertTrue(answer.contains("\"warnings\":[\"the key 'from" + i + "' may have the value too"), answer);
                 assertEquals("moved -", history(client, "from" + i));
             }
+            for (int i = 0; i < 8; i++) {
+                client.say("SET cart" + i + " moved", "MULTI", "RENAME cart" + i + " order" + i, "INCR sold", "EXEC");
+                String answer = eraseAll("order" + i);
+                assertTrue(answer.contains("the key 'cart" + i + "' may have the value too"), answer);
+                assertFalse(answer.contains("'sold'"), answer);
+            }
             client.say("SET original twice", "COPY original duplicate");
             String answer = eraseAll("original");
             assertTrue(answer.contains("\"warnings\":[\"the Redis commands COPY, "), answer);

@@ -5,6 +5,7 @@ import io.blockdb.db.KeyRange;
 import io.blockdb.db.TablePolicy;
 import java.io.IOException;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -23,6 +24,19 @@ public record ExpiryWarnings(Store store, ReadPoint at, TableName table, String 
         return search(() -> read(true).get(table, key, EntryDetail.VALUE) == null
                 ? Optional.empty()
                 : Optional.of("the record existed then, but has expired since: " + option + " includes it"));
+    }
+
+    /** For several keys that were not found. */
+    public Optional<String> ofKeys(List<byte[]> keys) {
+        return search(() -> {
+            Moment asItWas = read(true);
+            for (byte[] key : keys) {
+                if (asItWas.get(table, key, EntryDetail.VALUE) != null) {
+                    return some();
+                }
+            }
+            return Optional.empty();
+        });
     }
 
     /** For a list or a count. */
@@ -53,12 +67,15 @@ public record ExpiryWarnings(Store store, ReadPoint at, TableName table, String 
                     return Optional.empty();
                 }
                 if (!shown.next() || !Arrays.equals(all.key(), shown.key())) {
-                    return Optional.of(
-                            "some records have expired since then, and are left out: " + option + " includes them");
+                    return some();
                 }
             }
         }
         return unsure();
+    }
+
+    private Optional<String> some() {
+        return Optional.of("some records have expired since then, and are left out: " + option + " includes them");
     }
 
     private Optional<String> unsure() {

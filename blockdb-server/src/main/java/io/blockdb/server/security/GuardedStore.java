@@ -460,6 +460,11 @@ public final class GuardedStore implements HostedStore {
         return at.isTime() ? sentences(expirySearch(table, at).ofRange(range)) : List.of();
     }
 
+    /** The same for several keys that were not found. */
+    public List<String> expiryWarnings(TableName table, ReadPoint at, List<byte[]> absent) throws IOException {
+        return at.isTime() ? sentences(expirySearch(table, at).ofKeys(absent)) : List.of();
+    }
+
     private static List<String> sentences(Optional<String> warning) {
         return warning.map(text -> Character.toUpperCase(text.charAt(0)) + text.substring(1) + ".").stream()
                 .toList();

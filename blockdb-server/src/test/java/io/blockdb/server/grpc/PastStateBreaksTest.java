@@ -47,6 +47,7 @@ final class PastStateBreaksTest {
                 assertWarns(server.get("/api/v1/" + route + "?at=" + past).body());
                 assertFalse(server.get("/api/v1/" + route).body().contains(WARNING), route);
             }
+            assertWarns(server.post("/api/v1/lookup?at=" + past, "[\"lost\"]").body());
             ReadOptions at = ReadOptions.newBuilder().setAt(past).build();
             assertWarns(client.call(get("", "k").setOptions(at), GetResponse.parser())
                     .getBreaks(0));

@@ -66,6 +66,12 @@ final class PastStateExpiryTest {
             assertContains("\"short\"", advised);
             assertFalse(advised.contains(ADVICE), advised);
         }
+        String lookup = "/api/v1/lookup?" + query;
+        assertContains(OF_LIST, server.post(lookup, "[\"never\",\"short\"]").body());
+        assertContains(
+                "\"short\"",
+                server.post(lookup + "&since_expired=true", "[\"short\"]").body());
+        assertFalse(server.post(lookup, "[\"never\",\"lasting\"]").body().contains(ADVICE));
         for (String route : List.of("get/never?", "scan?prefix=last&", "scan?expired=true&")) {
             String whole = server.get("/api/v1/" + route + query).body();
             assertContains(route.startsWith("get") ? "not found" : "\"lasting\"", whole);

@@ -28,6 +28,7 @@ import io.blockdb.service.ReadPoint;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 
@@ -109,13 +110,20 @@ record ReadResource(LedgerResolver targets, SnapshotRead reading, ProofService p
                 at,
                 moment -> HttpReplies.large(ctx, json -> {
                     int count = 0;
+                    List<byte[]> absent = new ArrayList<>();
                     json.writeArrayFieldStart("entries");
                     for (long bytes = 0; count < keys.size() && bytes < config.get(LimitSettings.PAGE_SIZE); count++) {
                         Entry entry = moment.get(table, keys.get(count), EntryDetail.VALUE);
-                        bytes += entry == null ? 0 : EntryJson.listed(json, entry, encoding);
+                        if (entry == null) {
+                            absent.add(keys.get(count));
+                        } else {
+                            bytes += EntryJson.listed(json, entry, encoding);
+                        }
                     }
                     json.writeEndArray();
                     json.writeNumberField("count", count);
+                    DiffResource.writeBreaks(json, target.store().breakWarningsAt(table, at));
+                    MaintenanceResource.writeWarnings(json, target.store().expiryWarnings(table, at, absent));
                 }));
     }
 

@@ -10,6 +10,7 @@ import io.blockdb.cli.output.ExitCode;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Options;
 import io.blockdb.db.WriteBatch;
+import io.blockdb.db.copies.BackupWriterFile;
 import io.blockdb.service.Bookkeeping;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -55,6 +56,19 @@ final class EraseTest {
         assertEquals(UNSEEN, result.err());
         assertEquals(ExitCode.DONE, result.exit());
         assertEquals(out, result.out());
+    }
+
+    @Test
+    void aDirectoryDoesNotSpeakForItsContinuousBackup() throws IOException {
+        assertEquals("", cli.run("erase", "--pending").err());
+        BackupWriterFile.onDisk(temp.resolve("data"))
+                .write(new BackupWriterFile.Content("id", "s3://books/db", "", "", false));
+
+        String erased = cli.run("erase", "ada", "-t", "people", "--revisions", "all", "--reason", "17")
+                .err();
+        assertTrue(erased.contains("the continuous backup s3://books/db may still have the value"), erased);
+        String pending = cli.run("erase", "--pending").err();
+        assertTrue(pending.contains("and not its continuous backup s3://books/db"), pending);
     }
 
     @Test

@@ -39,12 +39,16 @@ class FormerBackupTest {
         server.post("/api/v1/put", "{\"table\":\"people\",\"key\":\"" + key + "\",\"value\":\"private\"}");
     }
 
-    private static boolean namesFirst(RunningServer server, String key) throws IOException {
+    private static String erase(RunningServer server, String key) throws IOException {
         String body = "{\"table\":\"people\",\"key\":\"" + key + "\",\"reason\":\"17\",\"wait_ms\":0}";
         String answer = server.post("/api/v1/erase", body).body();
         assertTrue(answer.contains("\"carried_out\":true"), answer);
         assertFalse(answer.contains("Start the server"), answer);
-        return answer.matches(".*the former continuous backup [^ ]*first-backup.*");
+        return answer;
+    }
+
+    private static boolean namesFirst(RunningServer server, String key) throws IOException {
+        return erase(server, key).matches(".*the former continuous backup [^ ]*first-backup.*");
     }
 
     @Test
@@ -61,6 +65,23 @@ class FormerBackupTest {
         try (BlockDb db = BlockDb.open(root.resolve("data"), Options.defaults())) {
             assertLinesMatch(List.of(former, last), warningsOfErasing(db, "early"));
             assertLinesMatch(List.of(last), warningsOfErasing(db, "late"));
+        }
+    }
+
+    @Test
+    void theAdviceSparesThePresentBackupInsideAFormerOne() throws Exception {
+        try (RunningServer server = start("first-backup")) {
+            server.post("/api/v1/tables", "{\"name\":\"people\",\"erasable\":true}");
+            put(server, "early");
+        }
+        String advice = "the present backup " + root.resolve("first-backup/next") + ", so delete only the rest";
+        try (RunningServer server = start("first-backup/next")) {
+            String answer = erase(server, "early");
+            assertTrue(answer.contains(advice), answer);
+        }
+        try (BlockDb db = BlockDb.open(root.resolve("data"), Options.defaults())) {
+            String warning = warningsOfErasing(db, "early").get(0);
+            assertTrue(warning.contains(advice), warning);
         }
     }
 

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.blockdb.base.Internal;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.LedgerPoint;
+import io.blockdb.db.copies.BackupWriterFile;
 import io.blockdb.db.format.Break;
 import io.blockdb.db.format.BreaksFile;
 import io.blockdb.db.format.DataDirectory;
@@ -71,6 +72,11 @@ public final class MemberFiles {
         if (DISK.exists(path)) {
             DISK.delete(path);
         }
+    }
+
+    /** The URL at which the server has last seen its continuous backup; empty if it has had none. */
+    public static String backupUrl(Path root) throws IOException {
+        return new BackupWriterFile(DISK, root).read().url();
     }
 
     /** Asks for a recovery. */

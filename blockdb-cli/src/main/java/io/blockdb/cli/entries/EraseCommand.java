@@ -18,6 +18,7 @@ import io.blockdb.cli.output.Rows;
 import io.blockdb.cli.output.TableRows;
 import io.blockdb.db.Commit;
 import io.blockdb.db.ErasureCopies;
+import io.blockdb.db.MemberFiles;
 import io.blockdb.db.RefusedException;
 import io.blockdb.db.Revision;
 import io.blockdb.db.RevisionScope;
@@ -302,7 +303,21 @@ public final class EraseCommand extends RecordsCommand {
             }
             return 0;
         });
+        if (pending) {
+            warnOfUnseenBackup();
+        }
         return ExitCode.DONE;
+    }
+
+    /** Only a running server knows which erasures its continuous backup lacks. */
+    private void warnOfUnseenBackup() throws IOException {
+        Path directory = database().directory();
+        String url = directory == null ? "" : MemberFiles.backupUrl(MemberFiles.dataDirectoryOf(directory));
+        if (!url.isEmpty()) {
+            messages()
+                    .warning("this list covers only the directory, and not its continuous backup " + Text.printable(url)
+                            + ". For that, ask the server with --url");
+        }
     }
 
     /** Lists the entries of the key, for a command without --sequence. */

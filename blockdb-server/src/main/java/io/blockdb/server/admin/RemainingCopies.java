@@ -75,8 +75,8 @@ final class RemainingCopies {
             warnings.add(
                     "the former member '" + member + "' gets no erasures. If its directory still exists, delete it");
         }
-        membersByUrl.forEach(
-                (url, members) -> warnings.add(FormerBackups.warning(url) + " on " + String.join(", ", members)));
+        membersByUrl.forEach((url, members) ->
+                warnings.add(FormerBackups.warning(url, continuous.url()) + " on " + String.join(", ", members)));
         return warnings;
     }
 

@@ -166,7 +166,7 @@ public final class BackupTask implements AutoCloseable {
         this.dataDirectory = Buckets.open(directory.toString(), Map.of());
         this.keys = readKeys(config);
         this.keyId = keys.ids().stream().findFirst().orElse("");
-        this.host = new NodeBackupHost(node, config.clustered(), directory, bucket == null ? "" : bucket.url(), keyId);
+        this.host = new NodeBackupHost(node, config.clustered(), directory, url(), keyId);
         this.copies = new MemberCopies(node, config.clustered(), bucket != null, duties);
         this.copying = duty("backup", "writing the continuous backup", this::round)
                 .overdueAfter(Duration.ofHours(1))
@@ -305,6 +305,11 @@ public final class BackupTask implements AutoCloseable {
     /** As {@link BucketMaintenance#lockedUntil}; null unless this node writes the backup. */
     public @Nullable Instant lockedUntil() {
         return backup != null && leads ? backup.maintenance().lockedUntil() : null;
+    }
+
+    /** Where the backup is; empty if none is configured. */
+    public String url() {
+        return bucket == null ? "" : bucket.url();
     }
 
     /** Whether a backup is configured. */

@@ -275,6 +275,7 @@ final class NodeBackupHost implements BackupHost {
                 before.id().isEmpty() ? before.withId(UUID.randomUUID().toString()) : before);
         if (!before.url().isEmpty() && !before.url().equals(after.url())) {
             addFormer(before.url());
+            LOG.warn("{}", FormerBackups.warning(before.url(), url));
         }
         if (!after.equals(before)) {
             file.write(after);

@@ -76,14 +76,22 @@ public record FormerBackups(FileSystem fileSystem, Path root) {
         return having(micros).stream()
                 .map(url -> url.equals(last)
                         ? "the continuous backup " + url + " may still have the value. Start the server with this"
-                                + " backup.url, and wait until 'erase --pending' lists nothing"
-                        : warning(url))
+                                + " backup.url, and wait until 'erase --pending --url URL' lists nothing"
+                        : warning(url, last))
                 .toList();
     }
 
-    /** The warning for a backup that no server writes any more. */
-    public static String warning(String url) {
-        return "the former continuous backup " + url + " gets no erasures. Delete it, and then empty its line in "
-                + DataDirectory.BACKUPS_FORMER + " or " + DataDirectory.BACKUP_WRITER;
+    /**
+     * The warning for a backup that no server writes any more.
+     *
+     * @param present the URL of the backup that is in use, which may lie inside the former one; empty if there is none
+     */
+    public static String warning(String url, String present) {
+        boolean nested = present.startsWith(url + "/") || present.startsWith(url + "\\");
+        return "the former continuous backup " + url + " gets no erasures. "
+                + (nested ? "It contains the present backup " + present + ", so delete only the rest" : "Delete it")
+                + ", once a newer backup works. Then empty each line with its URL in the data directory's files "
+                + DataDirectory.BACKUPS_FORMER + " and "
+                + DataDirectory.BACKUP_WRITER;
     }
 }

@@ -299,6 +299,21 @@ class FirstStartTest {
         start();
     }
 
+    @Test
+    @Tag("posix")
+    void aDiskThatIsMountedLaterStopsTheServer() throws Exception {
+        start();
+        copyAndErase();
+        restoreTheCopy();
+        Files.move(bucket, root.resolve("away"));
+        Files.createSymbolicLink(bucket, root.resolve("not-mounted"));
+        start();
+        await(() -> machine.get("/health"), health -> health.body().contains("fails, and is tried again"));
+
+        bringTheBucketBack();
+        assertTrue(machine.awaitFailure().getMessage().contains("is ahead"));
+    }
+
     private void hideTheBucket() throws IOException {
         Files.move(bucket, root.resolve("away"));
         Files.writeString(bucket, "a file is in the way");

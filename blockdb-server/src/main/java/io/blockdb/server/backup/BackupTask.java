@@ -9,6 +9,7 @@ import io.blockdb.db.BackupShard;
 import io.blockdb.db.BackupSource;
 import io.blockdb.db.ContinuousBackup;
 import io.blockdb.db.DutyStatus;
+import io.blockdb.db.copies.BackupEnd;
 import io.blockdb.db.copies.BackupInUseException;
 import io.blockdb.db.copies.BucketMaintenance;
 import io.blockdb.db.copies.BucketPolicy;
@@ -471,17 +472,12 @@ public final class BackupTask implements AutoCloseable {
             follow(writer);
             return StepResult.STANDBY;
         }
-        if (!compared) {
-            // The writer would find that too, but only after it has waited for the server that has crashed.
-            startCheck.compare(ContinuousBackup.endOf(Objects.requireNonNull(bucket), keys));
-            host.requireKeyAtOtherUrl();
-            compared = true;
-        }
+        compareOnce();
         if (!uploadWanted.getAndSet(false) && begin - uploadAtNanos < 0 && waiting.get() == 0) {
             writer.watch();
             return StepResult.DONE;
         }
-        if (!writer.copy()) {
+        if (!upload(writer)) {
             uploadAtNanos = begin + Math.min(interval.toNanos(), HURRY.toNanos());
             return StepResult.MORE;
         }
@@ -501,6 +497,27 @@ public final class BackupTask implements AutoCloseable {
             finished = true;
         }
         return StepResult.DONE;
+    }
+
+    /** The writer would find a backup that is ahead too, but only after it has waited for the server that has crashed. */
+    private void compareOnce() throws IOException {
+        if (!compared) {
+            BackupEnd end = ContinuousBackup.endOf(Objects.requireNonNull(bucket), keys);
+            startCheck.compare(end);
+            host.requireKeyAtOtherUrl();
+            compared = !end.shards().isEmpty(); // A disk that is not mounted looks empty.
+        }
+    }
+
+    private boolean upload(ContinuousBackup writer) throws IOException {
+        try {
+            boolean complete = writer.copy();
+            compared = true;
+            return complete;
+        } catch (BackupRefusedException e) {
+            compareOnce(); // The disk may have come back since this round compared.
+            throw e;
+        }
     }
 
     /** A follower also looks until it has seen the backup once, so that it can miss it, or its key, before it leads. */

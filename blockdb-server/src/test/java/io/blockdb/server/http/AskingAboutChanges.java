@@ -1,7 +1,9 @@
 package io.blockdb.server.http;
 
+import static io.blockdb.testing.Await.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.blockdb.base.TimeText;
 import io.blockdb.server.http.RunningServer.Answer;
 import io.blockdb.service.Bookkeeping;
 import java.io.IOException;
@@ -41,6 +43,7 @@ record AskingAboutChanges(Asking asking) {
                 .expect(200);
         asking.request("scan").with("table", "shop.bills").with("at", past).expect(200);
         asking.request("find").with("table", "shop.bills").with("at", past).expect(200);
+        asking.request("lookup").with("table", "shop.bills").with("at", past).expect(200);
         String visits = "{\"name\":\"visits\",\"erasable\":true,%s}";
         asking.request("createTable")
                 .body(visits.formatted("\"erase_after\":\"90d\""))
@@ -61,5 +64,22 @@ record AskingAboutChanges(Asking asking) {
                 .with("table", "books")
                 .with("from", list.field("height"))
                 .expect(200);
+        expiredSince();
+    }
+
+    private void expiredSince() throws IOException {
+        Answer put = asking.request("put")
+                .body("{\"table\":\"books\",\"key\":\"short\",\"value\":\"{}\",\"ttl_seconds\":3}")
+                .expect(201);
+        String past = TimeText.of(Long.parseLong(put.field("timestamp")));
+        await(
+                () -> asking.request("lookup")
+                        .with("table", "books")
+                        .with("at", past)
+                        .body("[\"short\"]")
+                        .expect(200),
+                answer -> answer.body().contains("have expired"));
+        asking.request("scan").with("table", "books").with("at", past).expect(200);
+        asking.request("find").with("table", "books").with("at", past).expect(200);
     }
 }

@@ -11,6 +11,7 @@ import io.blockdb.db.RetentionRule;
 import io.blockdb.db.Snapshot;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.format.SystemTables;
+import io.blockdb.db.rules.ClientWrites;
 import io.blockdb.db.rules.HoldsTable;
 import io.blockdb.db.rules.IndexesTable;
 import io.blockdb.db.rules.RetentionTable;
@@ -32,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record Definition(Id id, @Nullable Operation setting) {
     /** Ends the id of a transaction with which the members copy a definition by themselves. */
-    public static final String COPY_SUFFIX = "/definition";
+    public static final String COPY_SUFFIX = ClientWrites.DEFINITION_COPY_SUFFIX;
 
     private static final Id IMPLICIT = new Id(Kind.RULE, new String(RulesTable.IMPLICIT, UTF_8));
 

@@ -9,6 +9,7 @@ import io.blockdb.io.Environment;
 import io.blockdb.server.admin.LedgerServices;
 import io.blockdb.server.anchors.AnchorScheduler;
 import io.blockdb.server.anchors.WitnessSetup;
+import io.blockdb.server.backup.BackupState;
 import io.blockdb.server.backup.BackupTask;
 import io.blockdb.server.backup.FirstStartCheck;
 import io.blockdb.server.config.AuthSettings;
@@ -108,15 +109,19 @@ record ServerInstance(
             warnings.raise("file_handles", tooFew);
         }
         Timings timings = new Timings();
-        Node node =
-                startNode(config, handles.options(config).withTimings(timings).withEnvironment(environment));
+        BackupState backupState = new BackupState(config);
+        Options options = handles.options(config)
+                .withTimings(timings)
+                .withEnvironment(environment)
+                .withErasurePause(backupState::whyErasurePauses);
+        Node node = startNode(config, options, new FirstStartCheck(config, backupState));
         InstantSource clock = node.clock();
         MemoryBudget memory = MemoryBudget.ofHeap();
         NodeDuties duties = new NodeDuties(node);
         Metrics metrics = new Metrics(node, timings, warnings, duties, Version.number());
         Feed feed = Feed.of(node, FeedLimits.of(config), memory);
         feed.bindTo(metrics);
-        BackupTask backup = new BackupTask(node, config, duties);
+        BackupTask backup = new BackupTask(node, config, backupState, duties);
         backup.bindTo(metrics, warnings);
         metrics.gauge("blockdb_client_memory_bytes", "Memory that is held for clients.", memory::taken);
         metrics.gauge("blockdb_client_memory_limit_bytes", "Memory that may be held for clients.", memory::max);
@@ -201,9 +206,9 @@ record ServerInstance(
     }
 
     /** A member of a cluster, or a node that is alone: then Raft is not even loaded. */
-    private static Node startNode(ServerConfig config, Options options) throws IOException {
-        FirstStartCheck firstStart = new FirstStartCheck(config);
+    private static Node startNode(ServerConfig config, Options options, FirstStartCheck firstStart) throws IOException {
         if (config.clustered()) {
+            firstStart.checkMember(options);
             return MemberNode.start(config, options, firstStart::checkLedger);
         }
         if (Files.exists(config.get(DatabaseSettings.DATA_DIR).resolve("shards"))) {

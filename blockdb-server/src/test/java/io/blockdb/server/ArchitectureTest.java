@@ -124,6 +124,8 @@ class ArchitectureTest {
                     List.of(
                             JSON_NAMES,
                             "io.blockdb.db.copies",
+                            "io.blockdb.db.format",
+                            "io.blockdb.io",
                             "io.blockdb.ledger",
                             "io.blockdb.raft..",
                             "io.blockdb.shards")),

@@ -15,6 +15,7 @@ import io.blockdb.db.MemberFiles;
 import io.blockdb.db.Options;
 import io.blockdb.db.Restore;
 import io.blockdb.db.RestoreRequest;
+import io.blockdb.db.copies.BackupWriterFile;
 import io.blockdb.db.format.Break;
 import io.blockdb.db.format.BreaksFile;
 import io.blockdb.io.DiskFileSystem;
@@ -350,6 +351,8 @@ class FirstStartTest {
         }
         for (Machine member : cluster.members) {
             await(() -> member.get(READ), Answer::succeeded);
+            // The member's own first update of the file would replace this one.
+            await(() -> BackupWriterFile.onDisk(member.directory).read().id(), id -> !id.isEmpty());
             Files.write(member.directory.resolve("BACKUP_WRITER"), writer);
         }
         bringTheBucketBack();

@@ -74,7 +74,8 @@ class FormerBackupTest {
             server.post("/api/v1/tables", "{\"name\":\"people\",\"erasable\":true}");
             put(server, "early");
         }
-        String advice = "the present backup " + root.resolve("first-backup/next") + ", so delete only the rest";
+        String advice = "Only if no other server does, delete all of it except the present backup "
+                + root.resolve("first-backup/next");
         try (RunningServer server = start("first-backup/next")) {
             String answer = erase(server, "early");
             assertTrue(answer.contains(advice), answer);

@@ -1,9 +1,11 @@
 package io.blockdb.db;
 
+import io.blockdb.access.Principal;
 import io.blockdb.base.Internal;
 import io.blockdb.bucket.Bucket;
 import io.blockdb.db.backup.BucketAudit;
 import io.blockdb.db.backup.BucketBreakList;
+import io.blockdb.db.backup.BucketComparison;
 import io.blockdb.db.backup.BucketCopyList;
 import io.blockdb.db.backup.BucketEndReader;
 import io.blockdb.db.backup.BucketMaintainer;
@@ -11,11 +13,13 @@ import io.blockdb.db.backup.BucketObjects;
 import io.blockdb.db.backup.BucketWriter;
 import io.blockdb.db.backup.MissingBackupKeys;
 import io.blockdb.db.backup.SourceLedgers;
+import io.blockdb.db.copies.BackupDifference;
 import io.blockdb.db.copies.BackupEnd;
 import io.blockdb.db.copies.BackupHost;
 import io.blockdb.db.copies.BreakList;
 import io.blockdb.db.copies.BucketMaintenance;
 import io.blockdb.db.copies.BucketPolicy;
+import io.blockdb.db.copies.ComparedLedger;
 import io.blockdb.db.copies.CopyList;
 import io.blockdb.db.restore.BucketRestore;
 import io.blockdb.proof.CheckpointVerifier;
@@ -82,9 +86,14 @@ public final class ContinuousBackup {
         return maintenance;
     }
 
-    /** Once a minute, shows other writers that this one is alive, and looks for the newest restore point. */
+    /** Takes or renews the lease, and looks for the newest restore point, when these are due. */
     public void watch() throws IOException {
         writer.watch();
+    }
+
+    /** Renews the lease if this writer holds it. Any thread may call it, so that the lease outlasts a slow upload. */
+    public void keepLease() throws IOException {
+        writer.keepLease();
     }
 
     /** As {@link #isIn}. */
@@ -162,6 +171,17 @@ public final class ContinuousBackup {
     /** Reads where a restore would end. Writes nothing. */
     public static BackupEnd endOf(Bucket bucket, BackupEncryption keys) throws IOException {
         return BucketEndReader.read(BucketObjects.forWriting(bucket, keys));
+    }
+
+    /**
+     * Reads what a database and its backup each have after their last common blocks. Writes nothing.
+     *
+     * @param ledgers some or all of those in the backup
+     * @param principals those of the database
+     */
+    public static BackupDifference difference(
+            Bucket bucket, BackupEncryption keys, List<ComparedLedger> ledgers, List<Principal> principals) {
+        return new BucketComparison(BucketObjects.forWriting(bucket, keys), ledgers, principals).run();
     }
 
     /** Whether a bucket has a continuous backup. */

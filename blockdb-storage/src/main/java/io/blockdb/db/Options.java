@@ -1,5 +1,6 @@
 package io.blockdb.db;
 
+import io.blockdb.base.Internal;
 import io.blockdb.base.Libraries;
 import io.blockdb.io.Environment;
 import io.blockdb.ledger.LedgerOptions;
@@ -9,6 +10,7 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,6 +60,7 @@ public final class Options implements Cloneable {
     private Timings timings = Timings.off();
     private @Nullable Resources resources = null;
     private BooleanSupplier openingCancelled = () -> false;
+    private Supplier<@Nullable String> erasurePause = () -> null;
     private Environment environment = Environment.system();
 
     private Options() {}
@@ -475,6 +478,28 @@ public final class Options implements Cloneable {
     public Options withResources(@Nullable Resources value) {
         Options copy = copy();
         copy.resources = value;
+        return copy.checked();
+    }
+
+    /**
+     * Says why the background erasure must pause now, or gives null.
+     *
+     * @hidden
+     */
+    @Internal
+    public Supplier<@Nullable String> erasurePause() {
+        return erasurePause;
+    }
+
+    /**
+     * As {@link Retention#pauseWhile}, but from the moment at which the database opens.
+     *
+     * @hidden
+     */
+    @Internal
+    public Options withErasurePause(Supplier<@Nullable String> value) {
+        Options copy = copy();
+        copy.erasurePause = value;
         return copy.checked();
     }
 

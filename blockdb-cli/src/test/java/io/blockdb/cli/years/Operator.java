@@ -349,7 +349,7 @@ final class Operator {
 
     /** Deletes what no lock protects, if the restore has advised that. */
     void deleteFormerBackups(Printout advice) throws IOException {
-        if (!advice.says("gets no more erasures, so delete it")) {
+        if (!advice.says("Only if no other server does, delete it")) {
             return;
         }
         for (String url : database.formerBackupUrls) {

@@ -3,8 +3,8 @@ package io.blockdb.server.backup;
 import io.blockdb.db.BackupShard;
 import io.blockdb.db.BackupSource;
 import io.blockdb.db.BlockDb;
-import io.blockdb.db.copies.BackupEnd;
 import io.blockdb.db.copies.BreakList;
+import io.blockdb.db.copies.ComparedLedger;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.raft.ShardService;
@@ -45,18 +45,12 @@ record BackupFeed(List<BackupShard> shards, BackupSource.Cuts cuts, Task<BreakLi
                 () -> node.database().shard().breakList());
     }
 
-    /** As {@link BackupEnd#requireNotAhead}, for all ledgers. */
-    void requireNotBehind(BackupEnd end) throws IOException {
+    /** All ledgers at a new cut. */
+    List<ComparedLedger> ledgers() throws IOException {
         List<Long> heights = cuts.take();
-        for (int shard = 0; shard < shards.size(); shard++) {
-            end.requireNotAhead(shard, heights.get(shard) + 1, shards.get(shard)::syncedFrames);
-        }
-    }
-
-    /** As {@link BackupEnd#isExplainedBy}. */
-    boolean explains(BackupEnd end) throws IOException {
-        return end.isExplainedBy(
-                breaks.run(), cuts.take().stream().map(height -> height + 1).toList());
+        return IntStream.range(0, shards.size())
+                .mapToObj(shard -> new ComparedLedger(shard, heights.get(shard) + 1, shards.get(shard)::syncedFrames))
+                .toList();
     }
 
     /** A ledger that is behind or damaged lacks blocks and erasures, and would look like another history. */

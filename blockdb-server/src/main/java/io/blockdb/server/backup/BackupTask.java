@@ -1,5 +1,7 @@
 package io.blockdb.server.backup;
 
+import static io.blockdb.server.backup.BackupUploader.HURRY;
+
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockdb.bucket.Bucket;
 import io.blockdb.bucket.Buckets;
@@ -9,7 +11,6 @@ import io.blockdb.db.BackupShard;
 import io.blockdb.db.BackupSource;
 import io.blockdb.db.ContinuousBackup;
 import io.blockdb.db.DutyStatus;
-import io.blockdb.db.copies.BackupEnd;
 import io.blockdb.db.copies.BackupInUseException;
 import io.blockdb.db.copies.BucketMaintenance;
 import io.blockdb.db.copies.BucketPolicy;
@@ -22,9 +23,7 @@ import io.blockdb.server.metrics.Metrics;
 import io.blockdb.server.metrics.NodeDuties;
 import io.blockdb.server.metrics.Warnings;
 import io.blockdb.server.node.Node;
-import io.blockdb.settings.DatabaseSettings;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
@@ -33,7 +32,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -43,7 +41,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the continuous backup while this node leads: the uploads in one thread, and all other duties in a second. It reads
+ * Runs the continuous backup while this node leads: the uploads, the maintenance and the lease, each in a thread. It reads
  * from the ledgers and keeps no queue, so a bucket that fails costs neither time nor space. The other members ask the
  * bucket only how far an erasure is.
  *
@@ -52,10 +50,10 @@ import org.slf4j.LoggerFactory;
 public final class BackupTask implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(BackupTask.class);
 
-    /** Between two rounds while somebody waits for an erasure, or a cut needs a later one. */
-    private static final Duration HURRY = Duration.ofMillis(200);
-
     private static final Duration PAUSE_MAX = Duration.ofSeconds(30);
+
+    /** Between two looks at the lease, whether this server holds it or waits for it. */
+    private static final Duration LEASE_PAUSE = Duration.ofSeconds(3);
 
     /** Signing a large ledger for the first time is one long step. */
     private static final Duration STUCK_AFTER = Duration.ofMinutes(30);
@@ -78,19 +76,23 @@ public final class BackupTask implements AutoCloseable {
     private final Bucket dataDirectory;
     private final String keyId;
 
-    private final BackupEncryption keys;
-    private final BackupFeed feed;
-
-    /** Both are null if the settings name no bucket. */
-    private final @Nullable Bucket bucket;
-
+    /** Null if the settings name no bucket. */
     private final @Nullable ContinuousBackup backup;
 
+    private final BackupState state;
+    private final BackupMembers members;
     private final NodeBackupHost host;
     private final MemberCopies copies;
     private final LateStartCheck startCheck;
+    private final BackupUploader uploader;
     private final BackupProgress progress;
     private final Duty copying;
+
+    /** Health does not list it. If a renewal fails here, {@link #copying} tries it too, and reports that. */
+    private final Duty leasing = new Duty(
+                    "backup_lease", "renewing the lease on the continuous backup", this::keepLease)
+            .every(LEASE_PAUSE)
+            .retryAfter(LEASE_PAUSE, LEASE_PAUSE);
 
     /** These three share a thread. A bucket that refuses one of them must not hold up the others. */
     private final Duty erasing;
@@ -98,18 +100,11 @@ public final class BackupTask implements AutoCloseable {
     private final Duty locking;
     private final Duty packing;
 
-    private volatile boolean leads;
     private volatile boolean closing;
     private volatile String stopped = "";
 
     /** Who else writes to the bucket, as a sentence; or empty. */
     private volatile String otherWriter = "";
-
-    /** The bucket has all that was written before this time. Until a leader's first upload, it is when that node started or last followed. */
-    private volatile long completeNanos = System.nanoTime();
-
-    /** By shard: the blocks of this node's last complete upload. */
-    private volatile List<Long> restorable = List.of();
 
     /** How many threads wait for an erasure or a round. */
     private final AtomicInteger waiting = new AtomicInteger();
@@ -117,22 +112,10 @@ public final class BackupTask implements AutoCloseable {
     @GuardedBy("this")
     private long rounds;
 
-    /** Whether a round that began after {@link #close} has uploaded all blocks, or had none to upload. */
-    private volatile boolean uploaded;
-
-    /** Whether that round has also done the rest. */
+    /** Whether a round that began after {@link #close} has done all that it can. */
     private volatile boolean finished;
 
     private volatile boolean lastWritesMissing;
-
-    /** Whether the anchors need an upload before it is due. */
-    private final AtomicBoolean uploadWanted = new AtomicBoolean();
-
-    /** When the next upload is due. Only the rounds use it. */
-    private long uploadAtNanos = System.nanoTime();
-
-    /** Whether a round has found that the bucket is not ahead. Only the rounds use it. */
-    private boolean compared;
 
     /** Shows each read of a shard as progress, because a first upload may take hours. */
     private record Observed(BackupShard shard, List<Duty> duties) implements BackupShard {
@@ -155,20 +138,24 @@ public final class BackupTask implements AutoCloseable {
     }
 
     /** Begins to work, if the settings name a bucket. */
-    public BackupTask(Node node, ServerConfig config, NodeDuties duties) {
-        Path directory = config.get(DatabaseSettings.DATA_DIR).toAbsolutePath().normalize();
-        this.bucket = config.backupBucket();
+    public BackupTask(Node node, ServerConfig config, BackupState state, NodeDuties duties) {
+        this.state = state;
+        Bucket bucket = config.backupBucket();
         this.node = node;
         this.interval = config.get(BackupSettings.INTERVAL);
         Duration lock = config.get(BackupSettings.LOCK);
         this.period = lock.isZero()
                 ? PAUSE_MAX
                 : Collections.min(List.of(PAUSE_MAX, lock.dividedBy(8).plus(HURRY)));
-        this.dataDirectory = Buckets.open(directory.toString(), Map.of());
-        this.keys = readKeys(config);
+        this.dataDirectory = Buckets.open(state.directory().toString(), Map.of());
+        BackupEncryption keys = readKeys(config);
         this.keyId = keys.ids().stream().findFirst().orElse("");
-        this.host = new NodeBackupHost(node, config.clustered(), directory, url(), keyId);
+        this.members = new BackupMembers(node, config.clustered());
+        this.host = new NodeBackupHost(node, config.clustered(), state, members, keyId);
         this.copies = new MemberCopies(node, config.clustered(), bucket != null, duties);
+        BackupFeed feed = BackupFeed.of(node);
+        this.startCheck = new LateStartCheck(node, bucket, keys, feed, state, members);
+        this.uploader = new BackupUploader(node, interval, feed, state, members, host, startCheck, copies);
         this.copying = duty("backup", "writing the continuous backup", this::round)
                 .overdueAfter(Duration.ofHours(1))
                 .behind("seconds", () -> lag().toSeconds());
@@ -193,8 +180,6 @@ public final class BackupTask implements AutoCloseable {
                         () -> maintain(work -> !closing && work.pack(dataDirectory)))
                 .check(DutyStatus.State.OVERDUE, () -> finding(BucketMaintenance::damage));
         List<Duty> all = List.of(copying, erasing, locking, packing);
-        this.feed = BackupFeed.of(node);
-        this.startCheck = new LateStartCheck(node, feed, host);
         List<BackupShard> shards = feed.shards().stream()
                 .<BackupShard>map(shard -> new Observed(shard, all))
                 .toList();
@@ -205,6 +190,7 @@ public final class BackupTask implements AutoCloseable {
         all.forEach(duties.ofServer()::add);
         if (backup != null) {
             Duty.start("backup-maintenance", null, List.of(erasing, locking, packing));
+            leasing.start();
             copying.start();
             copying.wake();
         }
@@ -250,24 +236,23 @@ public final class BackupTask implements AutoCloseable {
             return Long.MAX_VALUE;
         }
         // A backup that fails or waits keeps its own pauses.
-        if (urgent && copying.failure() == null && !isWaiting() && !uploadWanted.getAndSet(true)) {
+        if (urgent && copying.failure() == null && !isWaiting() && uploader.requestUpload()) {
             copying.wake();
         }
-        List<Long> blocks = restorable;
-        return blocks.isEmpty() ? 0 : blocks.get(shard);
+        return uploader.restorableBlocks(shard);
     }
 
     private @Nullable String finding(Function<BucketMaintenance, @Nullable String> question) {
-        return backup != null && leads ? question.apply(backup.maintenance()) : null;
+        return backup != null && uploader.leads() ? question.apply(backup.maintenance()) : null;
     }
 
     private long erasuresLeft() {
-        return backup != null && leads ? backup.erasuresLeft() : 0;
+        return backup != null && uploader.leads() ? backup.erasuresLeft() : 0;
     }
 
     /** Erasures follow the blocks. So while no block is copied, nobody knows how many of them wait. */
     private boolean blocksErasures() {
-        return leads && (hasStopped() || isWaiting() || copying.keepsFailing());
+        return uploader.leads() && (hasStopped() || isWaiting() || copying.keepsFailing());
     }
 
     private Duty duty(String name, String work, Duty.Step step) {
@@ -305,12 +290,12 @@ public final class BackupTask implements AutoCloseable {
 
     /** As {@link BucketMaintenance#lockedUntil}; null unless this node writes the backup. */
     public @Nullable Instant lockedUntil() {
-        return backup != null && leads ? backup.maintenance().lockedUntil() : null;
+        return backup != null && uploader.leads() ? backup.maintenance().lockedUntil() : null;
     }
 
     /** Where the backup is; empty if none is configured. */
     public String url() {
-        return bucket == null ? "" : bucket.url();
+        return state.url();
     }
 
     /** Whether a backup is configured. */
@@ -320,7 +305,7 @@ public final class BackupTask implements AutoCloseable {
 
     /** Whether this node writes the backup now. */
     public boolean isActive() {
-        return leads && !isWaiting();
+        return uploader.leads() && !isWaiting();
     }
 
     /** Whether this node would write the backup, but another database does. */
@@ -350,7 +335,9 @@ public final class BackupTask implements AutoCloseable {
                         sentence("fails, and is tried again", copying.failure()),
                         sentence("waits", otherWriter),
                         sentence("is damaged, and not yet repaired", finding(BucketMaintenance::damage)),
-                        sentence("cannot remove an erased value, and tries again", leads ? erasing.failure() : null),
+                        sentence(
+                                "cannot remove an erased value, and tries again",
+                                uploader.leads() ? erasing.failure() : null),
                         sentence("may still have an erased value", finding(BucketMaintenance::archived)),
                         sentence("is not locked", finding(BucketMaintenance::unlocked)))
                 .filter(sentence -> !sentence.isEmpty())
@@ -358,10 +345,11 @@ public final class BackupTask implements AutoCloseable {
                 .orElse("");
     }
 
-    /** As {@link #problem}, but not the single failure at a change of the leader, or the usual wait after a restore. */
+    /** As {@link #problem}, but not the single failure at a change of the leader, or the usual wait for the lease. */
     private String lastingProblem() {
-        boolean passing =
-                isWaiting() ? lag().compareTo(WAIT_MAX) < 0 : copying.failure() != null && !copying.keepsFailing();
+        boolean passing = isWaiting()
+                ? lag().compareTo(WAIT_MAX) < 0 && !state.isCloned()
+                : copying.failure() != null && !copying.keepsFailing();
         return passing && !hasStopped() ? "" : problem();
     }
 
@@ -371,7 +359,7 @@ public final class BackupTask implements AutoCloseable {
 
     /** Writes that are older than this are in the backup. Zero unless this node writes it. */
     public Duration lag() {
-        return leads ? Duration.ofNanos(System.nanoTime() - completeNanos) : Duration.ZERO;
+        return uploader.lag();
     }
 
     /** Whether the bucket may still have the value that the entry with a sequence has erased. */
@@ -396,7 +384,7 @@ public final class BackupTask implements AutoCloseable {
     /** Waits until {@link #isPending} knows what the leader has done before this call, or the time is over. */
     public synchronized void refresh(Duration patience) {
         long wanted = rounds + 2; // The next one may have begun already.
-        await(() -> closing || leads || hasEnded(wanted), patience);
+        await(() -> closing || uploader.leads() || hasEnded(wanted), patience);
     }
 
     private synchronized boolean hasEnded(long round) {
@@ -424,28 +412,31 @@ public final class BackupTask implements AutoCloseable {
 
     private StepResult round() throws IOException {
         ContinuousBackup writer = Objects.requireNonNull(backup);
-        long begin = System.nanoTime();
         boolean last = closing;
         try {
             if (hasStopped()) {
                 return StepResult.stopped(stopped);
             }
             // A refused start must not record the backup as seen, or the next start would not be checked.
-            if (finished || !node.opened().isDone() || node.opened().isCompletedExceptionally()) {
+            if (finished || !isOpen()) {
                 finished = last;
                 return StepResult.STANDBY.nextIn(HURRY);
             }
-            host.compareKeysOnce();
-            StepResult result = copy(writer, begin, last);
+            StepResult result = uploader.round(writer, waiting.get() > 0, last);
+            if (last
+                    && (!uploader.leads()
+                            || (result.equals(StepResult.DONE) && uploader.isLastUploadDone() && !canEraseMore()))) {
+                uploader.release(writer);
+                finished = true;
+            }
             otherWriter = "";
             erasing.wake();
             boolean hurry = result.equals(StepResult.MORE) || waiting.get() > 0;
-            Duration untilDue = Duration.ofNanos(uploadAtNanos - System.nanoTime());
-            return result.nextIn(Collections.min(List.of(untilDue, hurry ? HURRY : PAUSE_MAX)));
+            return result.nextIn(Collections.min(List.of(uploader.untilDue(), hurry ? HURRY : PAUSE_MAX)));
         } catch (BackupInUseException inUse) {
             otherWriter = String.valueOf(inUse.getMessage());
             finished = last;
-            return StepResult.paused(otherWriter);
+            return StepResult.paused(otherWriter).nextIn(lag().compareTo(WAIT_MAX) < 0 ? LEASE_PAUSE : PAUSE_MAX);
         } catch (BackupRefusedException refused) {
             return stop(refused);
         } finally {
@@ -454,90 +445,37 @@ public final class BackupTask implements AutoCloseable {
     }
 
     private StepResult stop(BackupRefusedException refused) {
-        stopped = refused.getMessage() + ". Then start the server again";
+        String ahead = startCheck.ahead();
+        stopped = ahead.isEmpty() ? refused.getMessage() + ". Then start the server again" : ahead;
         return StepResult.stopped(stopped);
     }
 
-    private StepResult copy(ContinuousBackup writer, long begin, boolean last) throws IOException {
-        boolean leader = node.leaderId().equals(node.nodeId());
-        if (leader != leads) {
-            uploadAtNanos = begin;
-            writer.forget();
-        }
-        leads = leader;
-        if (!leader) {
-            completeNanos = begin; // A new leader's lag includes the writes that it took before its first round.
-            finished = last;
-            uploadAtNanos = begin + interval.toNanos();
-            follow(writer);
+    /** Runs beside the rounds, so that a slow upload or a long interval does not let the lease expire. */
+    private StepResult keepLease() throws IOException {
+        ContinuousBackup writer = Objects.requireNonNull(backup);
+        if (closing || !isOpen()) {
             return StepResult.STANDBY;
         }
-        compareOnce();
-        if (!uploadWanted.getAndSet(false) && begin - uploadAtNanos < 0 && waiting.get() == 0) {
-            writer.watch();
-            return StepResult.DONE;
-        }
-        if (!upload(writer)) {
-            uploadAtNanos = begin + Math.min(interval.toNanos(), HURRY.toNanos());
-            return StepResult.MORE;
-        }
-        writer.addBreaks(feed.breaks().run());
-        completeNanos = begin;
-        uploadAtNanos = begin + interval.toNanos();
-        uploaded = last;
-        restorable = writer.restorableBlocks();
-        host.rememberBackup();
-        copies.learn(writer.mergeCopies(copies.known()));
-        if (last
-                && (writer.erasuresLeft() == 0
-                        || erasing.failure() != null
-                        || finding(BucketMaintenance::archived) != null)) {
-            writer.copyStamps(dataDirectory);
-            writer.release();
-            finished = true;
+        members.exchangeTokens();
+        if (node.leaderId().equals(node.nodeId())) {
+            startCheck.tellMembers(!hasStopped() && !writer.restorableBlocks().isEmpty());
+            if (!hasStopped()) {
+                writer.keepLease();
+            }
         }
         return StepResult.DONE;
     }
 
-    /** The writer would find a backup that is ahead too, but only after it has waited for the server that has crashed. */
-    private void compareOnce() throws IOException {
-        if (!compared) {
-            BackupEnd end = ContinuousBackup.endOf(Objects.requireNonNull(bucket), keys);
-            startCheck.compare(end);
-            host.requireKeyAtOtherUrl();
-            compared = !end.shards().isEmpty(); // A disk that is not mounted looks empty.
-        }
+    private boolean isOpen() {
+        return node.opened().isDone() && !node.opened().isCompletedExceptionally();
     }
 
-    private boolean upload(ContinuousBackup writer) throws IOException {
-        try {
-            boolean complete = writer.copy();
-            compared = true;
-            return complete;
-        } catch (BackupRefusedException e) {
-            compareOnce(); // The disk may have come back since this round compared.
-            throw e;
-        }
-    }
-
-    /** A follower also looks until it has seen the backup once, so that it can miss it, or its key, before it leads. */
-    private void follow(ContinuousBackup writer) throws IOException {
-        if (!closing && waiting.get() > 0) {
-            writer.follow();
-        } else if (!closing && !host.hasSeenBackup()) {
-            boolean exists = writer.exists();
-            if (exists) {
-                writer.requireKey();
-            }
-            host.requireKeyAtOtherUrl();
-            if (exists) {
-                host.rememberBackup();
-            }
-        }
+    private boolean canEraseMore() {
+        return erasuresLeft() > 0 && erasing.failure() == null && finding(BucketMaintenance::archived) == null;
     }
 
     private StepResult maintain(Work work) throws IOException {
-        if (!leads || hasStopped() || finished) {
+        if (!uploader.leads() || hasStopped() || finished) {
             return StepResult.STANDBY;
         }
         try {
@@ -546,7 +484,9 @@ public final class BackupTask implements AutoCloseable {
                     ? StepResult.MORE.nextIn(Duration.ofMillis(1))
                     : StepResult.DONE;
         } catch (BackupRefusedException refused) {
-            return stop(refused);
+            uploader.report(refused);
+            copying.wake();
+            throw refused;
         } finally {
             wakeWaiters();
         }
@@ -572,13 +512,14 @@ public final class BackupTask implements AutoCloseable {
         if (closing) {
             return;
         }
+        members.announceStop();
         closing = true;
         wakeWaiters();
         boolean alone = isOn()
                 && (node.clusterRole() == null
-                        || (leads && node.cluster().members().size() == 1));
+                        || (uploader.leads() && node.cluster().members().size() == 1));
         await(() -> finished, alone ? CLOSE_PATIENCE : HANDOVER_PATIENCE);
-        List.of(copying, erasing, locking, packing).forEach(Duty::interrupt);
+        List.of(copying, leasing, erasing, locking, packing).forEach(Duty::interrupt);
         Instant locked = lockedUntil();
         if (locked != null) {
             LOG.warn(
@@ -586,7 +527,7 @@ public final class BackupTask implements AutoCloseable {
                             + " in the bucket",
                     locked);
         }
-        if (leads && !uploaded) {
+        if (uploader.leads() && !uploader.isLastUploadDone()) {
             LOG.error(
                     "the last upload has not succeeded, so the backup may lack the last writes: {}",
                     problem().isEmpty() ? "it has taken too long" : problem());

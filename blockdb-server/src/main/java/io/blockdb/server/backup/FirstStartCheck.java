@@ -9,17 +9,21 @@ import io.blockdb.db.MemberFiles;
 import io.blockdb.db.NoDatabaseException;
 import io.blockdb.db.Options;
 import io.blockdb.db.copies.BackupEnd;
-import io.blockdb.db.copies.BreakList;
+import io.blockdb.db.copies.ComparedLedger;
 import io.blockdb.db.copies.CopyList;
+import io.blockdb.server.backup.BackupConflict.Kind;
+import io.blockdb.server.backup.BackupDecision.Action;
+import io.blockdb.server.backup.BackupDecision.Standing;
+import io.blockdb.server.backup.BackupFinding.Plain;
 import io.blockdb.server.config.BackupSettings;
 import io.blockdb.server.config.ClusterSettings;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.service.Task;
-import io.blockdb.settings.DatabaseSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -28,12 +32,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Refuses to serve a directory whose continuous backup is ahead, because the later blocks may erase values or place holds. The
- * directory may have been restored, replaced by an older copy, or lost.
- *
- * <p>It needs no marker. No backup has the file in which a server records that it has continued a URL. Until that has happened,
- * any difference counts, also after a write from the command line, or a restore by an older release. Afterwards only one counts
- * that no recorded loss explains. If the bucket cannot be read, the server starts, and {@link LateStartCheck} compares later.
+ * Compares a data directory with its continuous backup before it is served, and carries out the {@link BackupDecision}. The
+ * directory may have been restored, replaced by an older copy, or lost. {@link LateStartCheck} compares again once the server runs.
  *
  * <p>Threading: one thread at a time.
  */
@@ -45,26 +45,27 @@ public final class FirstStartCheck {
     private static final long RESTART_PATIENCE_SECONDS = 3;
 
     private final ServerConfig config;
+    private final BackupState state;
     private final Path directory;
 
     /** Null if there is nothing to check. */
     private final @Nullable Bucket bucket;
 
-    /** Whether a server on this directory has continued that backup. */
-    private final boolean continued;
+    private final Standing standing;
 
-    private @Nullable BackupEnd end;
+    /** Whether the directory has continued the backup, and knows of no conflict. */
+    private final boolean ordinary;
 
-    public FirstStartCheck(ServerConfig config) throws IOException {
+    private boolean endRead;
+    private Optional<BackupEnd> end = Optional.empty();
+
+    public FirstStartCheck(ServerConfig config, BackupState state) throws IOException {
         this.config = config;
-        this.directory = config.get(DatabaseSettings.DATA_DIR);
-        Bucket named = config.backupBucket();
-        boolean hasLedger = Files.exists(directory.resolve("ledger"));
-        if (named != null && hasLedger) {
-            NodeBackupHost.requireNoRefusal(directory, named.url());
-        }
-        this.bucket = named;
-        this.continued = named != null && hasLedger && NodeBackupHost.hasSeen(directory, named.url());
+        this.state = state;
+        this.directory = state.directory();
+        this.bucket = config.backupBucket();
+        this.standing = bucket != null && Files.exists(directory.resolve("ledger")) ? state.standing() : Standing.NEW;
+        this.ordinary = standing == Standing.CONTINUED && state.conflict().kind() == Kind.NONE;
     }
 
     /** Checks the directory of a single server, before it is opened for writing. */
@@ -72,72 +73,131 @@ public final class FirstStartCheck {
         try {
             if (bucket == null) {
                 if (MemberFiles.ledgerId(directory) == null) {
-                    checkNewDatabase();
+                    checkNewDatabase(Kind.REFUSED);
                 }
-            } else if (!continued || end(bucket).isAfterLastClose(directory)) {
-                compareDirectory(bucket, options);
+            } else if (!ordinary
+                    || (end(bucket).isPresent() && end.orElseThrow().isAfterLastClose(directory))) {
+                BackupFinding found = compare(bucket, 0, options);
+                decide(standing, found, Kind.REFUSED);
+                if (found == Plain.MATCHING) {
+                    state.recordMatch();
+                }
             }
-        } catch (BackupRefusedException ahead) {
-            if (!Files.exists(directory.resolve("PAST"))) {
-                throw ahead;
-            }
-            // The operator has asked for the past, and such a server is not ready.
-            LOG.warn("{}", ahead.getMessage());
+        } catch (BackupRefusedException refused) {
+            throw refused;
+        } catch (NoDatabaseException e) {
+            checkNewDatabase(Kind.REFUSED);
         } catch (IOException e) {
             // The server opens it next, and reports what is wrong.
             LOG.debug("{} was not compared with its backup: {}", directory, e.toString());
+            decide(standing, Plain.UNKNOWN, Kind.REFUSED);
         }
     }
 
-    private void compareDirectory(Bucket with, Options options) throws IOException {
-        try (BlockDb database = BlockDb.open(directory, options.withReadOnly(true))) {
-            if (continued) {
-                database.engine().requireWhole(); // A damaged ledger is served for reading.
-            }
-            List<Long> blocks = List.of(database.engine().publishedBlocks());
-            if (!continued || !end(with).isExplainedBy(database.shard().breakList(), blocks)) {
-                compare(with, 0, database);
-            }
-        } catch (NoDatabaseException e) {
-            checkNewDatabase();
+    /**
+     * Checks the directory of a member whose cluster was refused. Otherwise it would serve until a leader has compared again. Any
+     * other member may lack blocks, because it gets them from the cluster.
+     */
+    public void checkMember(Options options) throws BackupRefusedException {
+        if (bucket == null || state.conflict().kind() != Kind.REFUSED) {
+            return;
         }
+        try {
+            if (config.get(ClusterSettings.SHARDS) == 1) {
+                decide(standing, compare(bucket, 0, options), Kind.REFUSED);
+            } else {
+                // One shard says too little about a fork of the whole database, so only a match of all ends the
+                // refusal.
+                decide(standing, allShardsMatch(bucket, options) ? Plain.MATCHING : Plain.UNKNOWN, Kind.REFUSED);
+            }
+            if (state.conflict().kind() == Kind.REFUSED) {
+                state.record(Kind.NONE, "");
+            }
+        } catch (BackupRefusedException refused) {
+            throw refused;
+        } catch (NoDatabaseException e) {
+            state.record(Kind.REFUSED_AS_FOUNDER, state.conflict().reason());
+        } catch (IOException e) {
+            LOG.warn("{} was not compared with its backup: {}", directory, e.toString());
+            decide(standing, Plain.UNKNOWN, Kind.REFUSED);
+        }
+    }
+
+    private boolean allShardsMatch(Bucket with, Options options) throws IOException {
+        for (int shard = 0; shard < config.get(ClusterSettings.SHARDS); shard++) {
+            if (Files.exists(directoryOf(shard)) && compare(with, shard, options) != Plain.MATCHING) {
+                return false;
+            }
+        }
+        return true;
     }
 
     /** Checks a ledger from which a member forms a group. It does that only if no other one has more blocks of it. */
     public void checkLedger(int shard, BlockDb database) throws IOException {
-        if (shard == 0 && database.engine().publishedBlocks() == 0) {
-            checkNewDatabase();
-        } else if (bucket != null && !continued) {
-            compare(bucket, shard, database);
+        boolean empty = database.engine().publishedBlocks() == 0;
+        if (shard == 0 && empty) {
+            checkNewDatabase(Kind.REFUSED_AS_FOUNDER);
+        } else if (bucket != null && !empty && standing != Standing.CONTINUED) {
+            // A recovery records its loss only after this check, so the leader judges a directory that has continued
+            // the backup.
+            decide(Standing.NEW, compare(bucket, shard, database), Kind.REFUSED_AS_FOUNDER);
         }
     }
 
-    /** A new database could never write to a backup that exists, so that backup shows that a ledger is missing. */
-    private void checkNewDatabase() throws BackupRefusedException {
+    private void checkNewDatabase(Kind refusal) throws BackupRefusedException {
         Bucket named = bucket;
-        if (named != null && read(named, () -> ContinuousBackup.isIn(named), false)) {
-            throw new BackupRefusedException("expected a database in " + directory.toAbsolutePath() + ", because "
-                    + named.url() + " has a continuous backup, but found none. Mount its volume, or correct --data-dir,"
-                    + " --peers or --join. If the database is lost, empty the data directory, and run"
-                    + " 'blockdb-cli -d DIR restore " + named.url()
-                    + "', with --backup-key if it is encrypted. To begin a new database, set a new backup.url. "
-                    + BackupEnd.WHEN_LEFT_BEHIND);
+        if (named != null) {
+            Optional<Plain> found = read(named, () -> ContinuousBackup.isIn(named) ? Plain.UNRELATED : Plain.ABSENT);
+            decide(Standing.EMPTY, found.orElse(Plain.UNKNOWN), refusal);
         }
         LOG.info(
                 "{} has no database, so a new one begins. With the setting database.ledger_id, a server refuses that",
-                directory.toAbsolutePath());
+                directory);
     }
 
-    private void compare(Bucket with, int shard, BlockDb database) throws IOException {
-        long blocks = database.engine().publishedBlocks();
-        if (blocks == 0) {
-            return;
+    /** @param refusal what to record if the server must not go on */
+    private void decide(Standing own, BackupFinding found, Kind refusal) throws BackupRefusedException {
+        BackupDecision decision = BackupDecision.of(directory, own, state.conflict(), found);
+        if (decision.action() == Action.REFUSE) {
+            state.record(refusal, decision.reason());
+            throw new BackupRefusedException(decision.reason());
         }
-        BackupEnd found = end(with);
+        if (decision.action() == Action.SERVE_WITHOUT_BACKUP) {
+            state.record(Kind.DIVERGED, decision.reason());
+            LOG.warn("{}", decision.reason());
+        }
+    }
+
+    private Path directoryOf(int shard) {
+        return shard == 0 ? directory : directory.resolve("shards").resolve(Integer.toString(shard));
+    }
+
+    private BackupFinding compare(Bucket with, int shard, Options options) throws IOException {
+        try (BlockDb database = BlockDb.open(directoryOf(shard), options.withReadOnly(true))) {
+            if (standing == Standing.CONTINUED) {
+                database.engine().requireWhole(); // A damaged ledger is served for reading.
+            }
+            return compare(with, shard, database);
+        }
+    }
+
+    private BackupFinding compare(Bucket with, int shard, BlockDb database) throws IOException {
+        long blocks = database.engine().publishedBlocks();
+        BackupEnd found = blocks == 0 ? null : end(with).orElse(null);
+        if (found == null) {
+            return Plain.UNKNOWN;
+        }
         if (shard == 0 && found.isOf(database.engine().ledgerId())) {
             keep(found.copies(), database);
         }
-        found.requireNotAhead(shard, blocks, database.shardBackups()::frames);
+        return BackupFinding.of(
+                with,
+                BackupSettings.encryption(config),
+                found,
+                new BackupFinding.Database(
+                        List.of(new ComparedLedger(shard, blocks, database.shardBackups()::frames)),
+                        database.shard()::breakList,
+                        database.principals()::list));
     }
 
     /** If the operator goes on with a new URL, nothing reads this list again. */
@@ -149,30 +209,28 @@ public final class FirstStartCheck {
         }
     }
 
-    private BackupEnd end(Bucket from) {
-        if (end == null) {
-            end = read(
-                    from,
-                    () -> ContinuousBackup.endOf(from, BackupSettings.encryption(config)),
-                    new BackupEnd(from.url(), List.of(), CopyList.EMPTY, BreakList.EMPTY));
+    private Optional<BackupEnd> end(Bucket from) {
+        if (!endRead) {
+            end = read(from, () -> ContinuousBackup.endOf(from, BackupSettings.encryption(config)));
+            endRead = true;
         }
         return end;
     }
 
-    /** Reads in another thread, because a mount or a connection may hang. */
-    private <T> T read(Bucket from, Task<T> reading, T unknown) {
-        long seconds = continued ? RESTART_PATIENCE_SECONDS : PATIENCE_SECONDS;
+    /** Reads in another thread, because a mount or a connection may hang. Empty if that fails. */
+    private <T> Optional<T> read(Bucket from, Task<T> reading) {
+        long seconds = ordinary ? RESTART_PATIENCE_SECONDS : PATIENCE_SECONDS;
         try {
-            return Task.later(work -> DaemonThreads.start("blockdb-backup-end", work), reading)
+            return Optional.of(Task.later(work -> DaemonThreads.start("blockdb-backup-end", work), reading)
                     .orTimeout(seconds, TimeUnit.SECONDS)
-                    .join();
+                    .join());
         } catch (CompletionException e) {
             Throwable cause = Task.cause(e);
             LOG.warn(
-                    "the server starts, but cannot tell yet whether the continuous backup {} is ahead of it: {}",
+                    "the server cannot tell yet whether the continuous backup {} is ahead of it: {}",
                     from.url(),
                     cause instanceof TimeoutException ? "no answer in " + seconds + " seconds" : cause.getMessage());
-            return unknown;
+            return Optional.empty();
         }
     }
 }

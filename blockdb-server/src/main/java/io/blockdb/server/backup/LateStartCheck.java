@@ -2,93 +2,168 @@ package io.blockdb.server.backup;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.blockdb.bucket.Bucket;
+import io.blockdb.db.BackupEncryption;
 import io.blockdb.db.BackupRefusedException;
+import io.blockdb.db.ContinuousBackup;
 import io.blockdb.db.copies.BackupEnd;
-import io.blockdb.server.node.ClusterStatus;
+import io.blockdb.server.backup.BackupConflict.Kind;
+import io.blockdb.server.backup.BackupFinding.Different;
+import io.blockdb.server.backup.BackupFinding.Plain;
 import io.blockdb.server.node.Node;
 import io.blockdb.service.Task;
 import java.io.IOException;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ForkJoinPool;
-import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * Makes up for a {@link FirstStartCheck} that could not compare. If a database was restored or copied back, and turns out to
- * be behind its continuous backup, all its servers stop, and refuse to start with that URL.
+ * Compares a running database with its continuous backup, and carries out the {@link BackupDecision} on all members. It also makes up
+ * for a {@link FirstStartCheck} that could not compare.
  *
  * <p>Only the leader compares, and it reads what the cluster has committed. So nobody stops if any member has brought the blocks.
  *
- * <p>Threading: any thread.
+ * <p>Threading: one thread compares; otherwise any thread.
  */
 final class LateStartCheck {
-    private static final Logger LOG = LoggerFactory.getLogger(LateStartCheck.class);
-
-    /** Tells a member to stop. The reason follows. An older release fails to read this question, and the next one. */
+    /** Tells a member to stop. The reason follows. A release before 0.5.0 fails to read this question, and the next one. */
     private static final String STOP_TOPIC = "backup-stop?";
 
     /** The answer repeats this, followed by what the member has found. */
     private static final String AHEAD_TOPIC = "backup-ahead?";
 
-    private static final long ANSWER_SECONDS = 2;
+    /** The leader's {@link BackupConflict} follows. Releases up to 0.5.0 fail to read it. */
+    private static final String CONFLICT_TOPIC = "backup-conflict?";
+
+    /** One failed request must not stop a cluster whose fork may be harmless. */
+    private static final int ATTEMPTS = 3;
 
     private final Node node;
-    private final BackupFeed feed;
-    private final NodeBackupHost host;
-    private final CompletableFuture<IOException> refusal = new CompletableFuture<>();
-    private volatile String ahead = "";
 
-    LateStartCheck(Node node, BackupFeed feed, NodeBackupHost host) {
+    /** Null if this server has no backup. It still stops with its cluster. */
+    private final @Nullable Bucket bucket;
+
+    private final BackupEncryption keys;
+    private final BackupFeed feed;
+    private final BackupState state;
+    private final BackupMembers members;
+    private final CompletableFuture<IOException> refusal = new CompletableFuture<>();
+    private int failedAttempts;
+
+    LateStartCheck(
+            Node node,
+            @Nullable Bucket bucket,
+            BackupEncryption keys,
+            BackupFeed feed,
+            BackupState state,
+            BackupMembers members) {
         this.node = node;
+        this.bucket = bucket;
+        this.keys = keys;
         this.feed = feed;
-        this.host = host;
+        this.state = state;
+        this.members = members;
         node.answerAbout(
-                AHEAD_TOPIC, question -> CompletableFuture.completedFuture((AHEAD_TOPIC + ahead).getBytes(UTF_8)));
+                AHEAD_TOPIC, question -> CompletableFuture.completedFuture((AHEAD_TOPIC + ahead()).getBytes(UTF_8)));
+        listen(CONFLICT_TOPIC, text -> adopt(BackupConflict.parse(text)));
+        listen(STOP_TOPIC, reason -> {
+            // A member that has a new URL already must be able to start again.
+            if (reason.contains(" " + state.url() + " ")) {
+                state.record(Kind.REFUSED, reason);
+            }
+            refusal.complete(new BackupRefusedException(reason));
+        });
+    }
+
+    private void listen(String topic, Consumer<String> listener) {
         node.answerAbout(
-                STOP_TOPIC,
+                topic,
                 question -> Task.later(ForkJoinPool.commonPool(), () -> {
-                    remember(new String(question, UTF_8).substring(STOP_TOPIC.length()));
-                    refusal.complete(new BackupRefusedException(ahead));
+                    listener.accept(new String(question, UTF_8).substring(topic.length()));
                     return new byte[0];
                 }));
     }
 
-    /** @throws BackupRefusedException if the backup is ahead, whether or not the servers stop */
-    void compare(BackupEnd end) throws IOException {
-        try {
-            feed.requireNotBehind(end);
-        } catch (BackupRefusedException e) {
-            ahead = String.valueOf(e.getMessage());
-            if (!host.isOfThePast() && (host.isNewToBackup() || !feed.explains(end))) {
-                remember(ahead);
-                node.cluster().members().stream()
-                        .map(ClusterStatus.Member::id)
-                        .filter(id -> !id.equals(node.nodeId()))
-                        .map(id -> ask(id, STOP_TOPIC + ahead))
-                        .toList()
-                        .forEach(CompletableFuture::join);
-                refusal.complete(e);
+    /**
+     * Returns if the writer may go on.
+     *
+     * @return whether the database is known to have all blocks of the backup
+     * @throws BackupRefusedException if the backup must stop, whether or not the servers do
+     * @throws IOException if the comparison must be repeated
+     */
+    boolean compare() throws IOException {
+        BackupFinding found = find(Objects.requireNonNull(bucket));
+        if (state.conflict().kind() == Kind.REFUSED_AS_FOUNDER) {
+            state.record(Kind.NONE, ""); // The cluster has formed from other ledgers.
+        }
+        BackupDecision decision = BackupDecision.of(state.directory(), state.standing(), state.conflict(), found);
+        String reason = decision.reason();
+        switch (decision.action()) {
+            case PROCEED -> {
+                if (found == Plain.MATCHING) {
+                    state.recordMatch();
+                }
             }
-            throw e;
+            case RETRY -> throw new IOException(reason);
+            case SERVE_WITHOUT_BACKUP -> {
+                state.record(Kind.DIVERGED, reason);
+                tellMembers(false);
+                throw new BackupRefusedException(reason);
+            }
+            case REFUSE -> {
+                state.record(Kind.REFUSED, reason);
+                members.askAll(STOP_TOPIC + reason);
+                refusal.complete(new BackupRefusedException(reason));
+                throw new BackupRefusedException(reason);
+            }
+        }
+        return found == Plain.MATCHING;
+    }
+
+    private BackupFinding find(Bucket bucket) throws IOException {
+        if (!ContinuousBackup.isIn(bucket)) {
+            return Plain.ABSENT;
+        }
+        BackupEnd end = ContinuousBackup.endOf(bucket, keys);
+        BackupFinding found = BackupFinding.of(
+                bucket,
+                keys,
+                end,
+                new BackupFinding.Database(
+                        feed.ledgers(), feed.breaks(), () -> node.principals().list()));
+        if (found instanceof Different different
+                && !different.difference().failure().isEmpty()
+                && ++failedAttempts < ATTEMPTS) {
+            throw new IOException(different.difference().failure());
+        }
+        return found;
+    }
+
+    /**
+     * Gives the leader's conflict to the other members, which erase in the shards that they lead, and may lead next.
+     *
+     * @param uploads whether this server writes the backup. Only that shows that there is no conflict
+     */
+    void tellMembers(boolean uploads) {
+        BackupConflict conflict = state.conflict();
+        if (conflict.kind() == Kind.DIVERGED
+                || conflict.kind() == Kind.CLONED
+                || (uploads && conflict.kind() == Kind.NONE)) {
+            members.askAll(CONFLICT_TOPIC + conflict.text());
         }
     }
 
-    /** Otherwise a server that is restarted automatically would serve until it has compared again. */
-    private void remember(String reason) {
-        ahead = reason;
-        try {
-            host.rememberRefusal(reason);
-        } catch (IOException e) {
-            LOG.warn("the next start will not know that the continuous backup is ahead: {}", e.getMessage());
+    private void adopt(BackupConflict ofLeader) {
+        if (!ofLeader.url().equals(state.url()) || state.conflict().kind() == Kind.REFUSED) {
+            return;
         }
-    }
-
-    private CompletableFuture<String> ask(String member, String question) {
-        return node.ask(member, question.getBytes(UTF_8))
-                .handle((answer, failure) -> answer == null ? "" : new String(answer, UTF_8))
-                .completeOnTimeout("", ANSWER_SECONDS, TimeUnit.SECONDS);
+        if (ofLeader.kind() == Kind.NONE) {
+            state.recordUpload();
+        } else {
+            state.record(ofLeader.kind(), ofLeader.reason());
+        }
     }
 
     /** As {@link BackupTask#refusal}. */
@@ -96,13 +171,19 @@ final class LateStartCheck {
         return refusal.copy();
     }
 
+    /** What this member knows of blocks that only the backup has; empty if nothing. */
+    String ahead() {
+        BackupConflict conflict = state.conflict();
+        return conflict.kind() == Kind.DIVERGED || conflict.kind() == Kind.REFUSED ? conflict.reason() : "";
+    }
+
     /** As {@link BackupTask#whyAhead}. */
     @Nullable
     String whyAhead() {
         String leader = node.leaderId();
-        String found = ahead;
+        String found = ahead();
         if (found.isEmpty() && !leader.isEmpty() && !leader.equals(node.nodeId())) {
-            String answer = ask(leader, AHEAD_TOPIC).join();
+            String answer = members.ask(leader, AHEAD_TOPIC).join();
             found = answer.startsWith(AHEAD_TOPIC) ? answer.substring(AHEAD_TOPIC.length()) : "";
         }
         return found.isEmpty() ? null : found;

@@ -8,20 +8,13 @@ import io.blockdb.db.copies.BackupHost;
 import io.blockdb.db.copies.BackupWriterFile;
 import io.blockdb.db.copies.BackupWriterFile.Content;
 import io.blockdb.db.copies.FormerBackups;
-import io.blockdb.server.node.ClusterStatus;
 import io.blockdb.server.node.Node;
 import io.blockdb.service.Task;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ForkJoinPool;
-import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -38,9 +31,6 @@ import org.slf4j.LoggerFactory;
 final class NodeBackupHost implements BackupHost {
     private static final Logger LOG = LoggerFactory.getLogger(NodeBackupHost.class);
 
-    /** A member that knows packs repeats this question. An older one fails to read it. */
-    private static final String TOPIC = "backup-packs?";
-
     /**
      * In the question and in the answer, the id of the sender's key follows, or {@link #FORMER_KEY}, or nothing. A member of 0.4.0
      * answers only with a key that it has now.
@@ -50,10 +40,10 @@ final class NodeBackupHost implements BackupHost {
     /** The sender has no key, but knows that the database has had one. */
     private static final String FORMER_KEY = "former";
 
-    private static final Duration ANSWER_PATIENCE = Duration.ofSeconds(2);
-
     private final Node node;
     private final boolean clustered;
+    private final BackupState state;
+    private final BackupMembers members;
     private final BackupWriterFile file;
     private final String url;
     private final String keyId;
@@ -64,22 +54,23 @@ final class NodeBackupHost implements BackupHost {
     /** Whether another member has answered about its key since the start. */
     private volatile boolean keysCompared;
 
-    NodeBackupHost(Node node, boolean clustered, Path dataDirectory, String url, String keyId) {
+    NodeBackupHost(Node node, boolean clustered, BackupState state, BackupMembers members, String keyId) {
         this.node = node;
         this.keyId = keyId;
         this.clustered = clustered;
-        this.file = BackupWriterFile.onDisk(dataDirectory);
-        this.url = url;
+        this.file = BackupWriterFile.onDisk(state.directory());
+        this.url = state.url();
+        this.state = state;
+        this.members = members;
         node.answerAbout(
                 KEY_TOPIC,
                 question -> Task.later(ForkJoinPool.commonPool(), () -> {
                     learnKey(new String(question, UTF_8));
                     return keyMessage().getBytes(UTF_8);
                 }));
-        node.answerAbout(TOPIC, CompletableFuture::completedFuture);
     }
 
-    /** A restored cluster has another generation. A copied directory has another id or path. */
+    /** A restored cluster has another generation, and a restored directory another id. */
     @Override
     public String name() throws IOException {
         if (!clustered) {
@@ -92,22 +83,35 @@ final class NodeBackupHost implements BackupHost {
     }
 
     @Override
-    public @Nullable String packsBlocked() {
-        List<ClusterStatus.Member> members = node.cluster().members();
-        for (ClusterStatus.Member member : members) {
-            if (!member.id().equals(node.nodeId())
-                    && !ask(member.id(), TOPIC).join().equals(TOPIC)) {
-                return "member '" + member.id() + "' runs an older release, or does not answer. Upgrade or start it";
-            }
-        }
-        return members.isEmpty() ? "the members of the cluster are not known yet" : null;
+    public String token() {
+        return members.token();
     }
 
-    /** The answer of a member; empty if there is none. */
-    private CompletableFuture<String> ask(String member, String question) {
-        return node.ask(member, question.getBytes(UTF_8))
-                .handle((answer, failure) -> answer == null ? "" : new String(answer, UTF_8))
-                .completeOnTimeout("", ANSWER_PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
+    @Override
+    public boolean inherits(String token) {
+        return members.inherits(token);
+    }
+
+    @Override
+    public void cloneDetected() {
+        state.record(
+                BackupConflict.Kind.CLONED,
+                "another running server has used " + url + " under this server's name, so one of the two is a clone");
+    }
+
+    @Override
+    public @Nullable String takeoverForbidden() {
+        if (!state.isCloned()) {
+            return null;
+        }
+        return state.conflict().reason() + ". This one does not take the backup over by itself. If it is the clone,"
+                + " remove backup.url from its settings, or set a new one. If it is the original, stop the clone, and"
+                + " then delete " + BackupConflict.fileIn(file.root()) + (clustered ? " on " + node.nodeId() : "");
+    }
+
+    @Override
+    public @Nullable String packsBlocked() {
+        return members.packsBlocked();
     }
 
     // ---- Encryption
@@ -143,14 +147,7 @@ final class NodeBackupHost implements BackupHost {
     private Map<String, String> compareKeys() throws IOException {
         String own = keyMessage();
         learnKey(own);
-        Map<String, CompletableFuture<String>> asked = new TreeMap<>();
-        for (ClusterStatus.Member member : clustered ? node.cluster().members() : List.<ClusterStatus.Member>of()) {
-            if (!member.id().equals(node.nodeId())) {
-                asked.put(member.id(), ask(member.id(), own));
-            }
-        }
-        Map<String, String> answers = new TreeMap<>();
-        asked.forEach((member, answer) -> answers.put(member, answer.join()));
+        Map<String, String> answers = members.askAll(own);
         for (String answer : answers.values()) {
             learnKey(answer);
         }
@@ -185,15 +182,12 @@ final class NodeBackupHost implements BackupHost {
         Map<String, String> answers = compareKeys();
         requireKeyIfEncrypting();
         if (!isNewToBackup()) {
-            throw new BackupRefusedException(url + " had the backup of this server, and is empty now: its objects were"
-                    + " deleted, or a disk is not mounted. Bring them back, or delete " + file.path()
-                    + " to begin a new backup");
+            throw new IOException(BackupDecision.missingBackup(file.root(), url)); // It has gone since the comparison.
         }
+        remembered = false;
         for (Map.Entry<String, String> answer : answers.entrySet()) {
             String member = answer.getKey();
-            if (!keyId.isEmpty()
-                    && answer.getValue().isEmpty()
-                    && ask(member, TOPIC).join().equals(TOPIC)) {
+            if (!keyId.isEmpty() && answer.getValue().isEmpty() && members.knowsPacks(member)) {
                 throw new IOException(
                         "member '" + member + "' runs a release that cannot encrypt the backup. Upgrade it");
             }
@@ -207,11 +201,6 @@ final class NodeBackupHost implements BackupHost {
 
     // ---- The backup that this server has seen
 
-    /** Whether a server on a data directory has last seen its backup at a URL. */
-    static boolean hasSeen(Path directory, String url) throws IOException {
-        return BackupWriterFile.onDisk(directory).read().url().equals(url);
-    }
-
     boolean hasSeenBackup() {
         return remembered;
     }
@@ -219,29 +208,9 @@ final class NodeBackupHost implements BackupHost {
     /** Records that the URL has a backup. */
     synchronized void rememberBackup() throws IOException {
         if (!remembered) {
-            remember("");
+            update(before -> new Content(before.id(), url, keyId, "", before.encrypts() || !keyId.isEmpty()));
         }
         remembered = true;
-    }
-
-    /** Records that the backup at the URL is ahead. */
-    synchronized void rememberRefusal(String reason) throws IOException {
-        remembered = true;
-        remember(reason.replace('\n', ' '));
-    }
-
-    private void remember(String refusal) throws IOException {
-        update(before -> new Content(before.id(), url, keyId, refusal, before.encrypts() || !keyId.isEmpty()));
-    }
-
-    /** Repeats what {@link #rememberRefusal} has recorded for a URL. */
-    static void requireNoRefusal(Path directory, String url) throws IOException {
-        BackupWriterFile file = BackupWriterFile.onDisk(directory);
-        Content content = file.read();
-        if (content.url().equals(url) && !content.refusal().isEmpty()) {
-            throw new BackupRefusedException(
-                    content.refusal() + ". An earlier start has found that. To compare again, delete " + file.path());
-        }
     }
 
     /** The other URLs at which this server has seen a backup that may have a block with this time. */
@@ -255,13 +224,8 @@ final class NodeBackupHost implements BackupHost {
         return new FormerBackups(file.fileSystem(), file.root());
     }
 
-    boolean isNewToBackup() throws IOException {
+    private boolean isNewToBackup() throws IOException {
         return !file.read().url().equals(url);
-    }
-
-    /** Whether the operator has restored the past, and only reads it. */
-    boolean isOfThePast() {
-        return Files.exists(file.root().resolve("PAST"));
     }
 
     private String id() throws IOException {

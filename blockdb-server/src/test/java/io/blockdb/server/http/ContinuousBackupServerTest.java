@@ -169,7 +169,7 @@ class ContinuousBackupServerTest {
     }
 
     @Test
-    void aStartStopsAtAnEmptyDirectoryAndRepairsALostObject() throws Exception {
+    void aStartWaitsAtAnEmptyDirectoryAndRepairsALostObject() throws Exception {
         Path data = root.resolve("data");
         try (RunningServer server = new RunningServer(data, settings("20ms"))) {
             post(server, "tables", "{'name':'people','policy':'versioned','erasable':true}");
@@ -177,7 +177,7 @@ class ContinuousBackupServerTest {
         }
         Path unmounted = Files.move(directory(), root.resolve("unmounted"));
         try (RunningServer server = new RunningServer(data, settings("20ms"))) {
-            await("the backup stops", () -> is(server, "stopped"));
+            await("the backup fails", () -> is(server, "failing"));
             assertTrue(server.get("/health").body().contains("is empty now"));
             assertEquals("true", erase(server, "first", 1000).field("backup_pending"));
         }

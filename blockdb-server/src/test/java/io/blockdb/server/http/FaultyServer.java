@@ -5,6 +5,7 @@ import io.blockdb.server.admin.LedgerServices;
 import io.blockdb.server.anchors.AnchorScheduler;
 import io.blockdb.server.anchors.BackupProgress;
 import io.blockdb.server.anchors.WitnessSetup;
+import io.blockdb.server.backup.BackupState;
 import io.blockdb.server.backup.BackupTask;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.feed.Feed;
@@ -73,7 +74,7 @@ final class FaultyServer implements AutoCloseable {
                                 InstantSource.system(),
                                 warnings,
                                 config.get(DatabaseSettings.BACKUP_DIR).orElse(null),
-                                new BackupTask(node, config, duties),
+                                new BackupTask(node, config, new BackupState(config), duties),
                                 duties),
                         new WitnessSetup(config, disk.environment()),
                         SharedPortResources.of(config, metrics),

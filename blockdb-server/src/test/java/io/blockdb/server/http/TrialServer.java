@@ -8,6 +8,7 @@ import io.blockdb.server.admin.LedgerServices;
 import io.blockdb.server.anchors.AnchorScheduler;
 import io.blockdb.server.anchors.BackupProgress;
 import io.blockdb.server.anchors.WitnessSetup;
+import io.blockdb.server.backup.BackupState;
 import io.blockdb.server.backup.BackupTask;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.feed.Feed;
@@ -166,7 +167,7 @@ public final class TrialServer implements AutoCloseable {
                 clock,
                 warnings,
                 config.get(DatabaseSettings.BACKUP_DIR).orElse(null),
-                new BackupTask(failing, config, duties),
+                new BackupTask(failing, config, new BackupState(config), duties),
                 duties);
         SharedPortResources traffic = SharedPortResources.of(config, metrics);
         grpc = new GrpcServer(

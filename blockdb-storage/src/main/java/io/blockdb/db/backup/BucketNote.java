@@ -1,6 +1,7 @@
 package io.blockdb.db.backup;
 
 import io.blockdb.base.ByteWriter;
+import io.blockdb.bucket.Bucket.Version;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -45,12 +46,17 @@ record BucketNote(
         return new BucketNote(prefix, -1, "", null);
     }
 
-    /** Writes the next note. Older ones do no harm, so the bucket may refuse to delete them. */
-    void replace(BucketObjects objects, String newText) throws IOException {
+    /**
+     * Writes the next note. Older ones do no harm, so the bucket may refuse to delete them.
+     *
+     * @return whether it has found older ones, and deleted them with all their versions
+     */
+    boolean replace(BucketObjects objects, String newText) throws IOException {
         String name =
                 BucketObjects.withGeneration(prefix + BucketObjects.path(BucketObjects.reversed(number + 1)) + "-", 0);
         objects.put(name, encode(newText), null);
-        objects.bucket().deleteVersions(objects.readableVersions(prefix, name, BucketObjects.PAGE));
+        List<Version> older = objects.readableVersions(prefix, name, BucketObjects.PAGE);
+        return !older.isEmpty() && objects.bucket().deleteVersions(older).isEmpty();
     }
 
     /** Writes the next note unless this one is intact and has the text. Returns the newest. */

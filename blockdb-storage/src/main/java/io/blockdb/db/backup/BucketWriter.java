@@ -52,11 +52,15 @@ public final class BucketWriter {
 
     private static final int CUTS_MAX = 10;
 
+    /** A writer with nothing to upload looks this often whether its newest restore point is still there. */
+    private static final Duration WATCH_PAUSE = Duration.ofMinutes(1);
+
     private final BucketObjects objects;
     private final SourceLedgers ledgers;
     private final BucketPolicy policy;
     private final BackupHost host;
     private final WriterLease lease;
+    private final Countdown watchPause;
 
     /** Runs while packing is known to keep up. At all other times a new object gets the full lock. */
     private final Countdown shortLocks;
@@ -104,6 +108,7 @@ public final class BucketWriter {
         this.policy = policy;
         this.host = host;
         this.lease = new WriterLease(objects, host, policy.clock());
+        this.watchPause = new Countdown(policy.clock());
         this.shortLocks = new Countdown(policy.clock());
         this.ends = Boundary.first(ledgers.count()).ends();
     }
@@ -120,7 +125,7 @@ public final class BucketWriter {
         StepDamage found = damage.get();
         // A pack needs at least one step, so a repair may need an empty one.
         while (!SourceLedgers.reaches(ends, cut) || (found != null && steps < found.steps)) {
-            lease.renew();
+            renewLease();
             writeStep(ledgers.read(ends, cut, STEP_BYTES));
         }
         if (erasures.stream().anyMatch(shard -> !shard.unexplained().isEmpty())) {
@@ -132,14 +137,30 @@ public final class BucketWriter {
 
     /** As {@code ContinuousBackup.watch}. */
     public synchronized void watch() throws IOException {
-        if (!sure || (lease.isDue() && (objects.lastPoint() != points - 1 || !hasPoint()))) {
-            readBucket();
+        if (!sure || lease.isDue() || watchPause.hasEnded()) {
+            if (!sure || objects.lastPoint() != points - 1 || !hasPoint()) {
+                readBucket();
+            }
+            renewLease();
+            watchPause.start(WATCH_PAUSE);
         }
+    }
+
+    private void renewLease() throws IOException {
         try {
             lease.renew();
         } catch (BackupInUseException overtaken) {
             sure = false;
             throw overtaken;
+        }
+    }
+
+    /** As {@code ContinuousBackup.keepLease}. It waits for no upload. */
+    public void keepLease() throws IOException {
+        try {
+            lease.keep();
+        } catch (BackupInUseException overtaken) {
+            sure = false; // That ends the maintenance, and the next upload reports the reason.
         }
     }
 
@@ -364,6 +385,7 @@ public final class BucketWriter {
     /** As {@code ContinuousBackup.forget}. */
     public void forget() {
         sure = false;
+        lease.forget();
     }
 
     /** As {@code ContinuousBackup.requireKey}. */

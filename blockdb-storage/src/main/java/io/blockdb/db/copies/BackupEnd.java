@@ -2,10 +2,8 @@ package io.blockdb.db.copies;
 
 import io.blockdb.base.Hash;
 import io.blockdb.base.LedgerId;
-import io.blockdb.db.BackupRefusedException;
 import io.blockdb.db.format.Break;
 import io.blockdb.io.DiskFileSystem;
-import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.ledger.LedgerCopy;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -23,7 +21,20 @@ import org.jspecify.annotations.Nullable;
 public record BackupEnd(String url, List<Shard> shards, CopyList copies, BreakList breaks) {
     /** A restored server that never writes to a backup cannot name it at an erasure. So the operator must hear this beforehand. */
     public static final String WHEN_LEFT_BEHIND =
-            "The old backup then gets no more erasures, so delete it once the new one works";
+            "After a change of backup.url, the old backup gets no more erasures from this database. "
+                    + FormerBackups.IF_UNUSED + "delete it once the new one works";
+
+    /** What the recorded losses of a database and of its backup say about blocks that only the backup has. */
+    public enum RecordedLoss {
+        /** Nothing explains them. */
+        NONE,
+        /** The database was restored after the backup's newest block, and so from something older. */
+        RESTORED_LATER,
+        /** The database has a loss that the backup does not know, as after {@code cluster recover}. */
+        RECOVERED,
+        /** A restored copy has branched off from the database, and has taken the backup over. */
+        TAKEN_OVER
+    }
 
     /**
      * @param ledger null if the backup has no checkpoint that names it
@@ -54,57 +65,35 @@ public record BackupEnd(String url, List<Shard> shards, CopyList copies, BreakLi
                         .blocks();
     }
 
-    /**
-     * Whether a database may go on although this backup is ahead, because a recorded loss explains the difference. Either the
-     * operator has recovered the database, or another one has branched off from it and taken the backup over. Otherwise the
-     * database was restored, or its directory was replaced by an older copy.
-     *
-     * @param own the breaks of the database
-     * @param blocks how many each of its ledgers has
-     */
-    public boolean isExplainedBy(BreakList own, List<Long> blocks) {
+    /** @param own the breaks of the database */
+    public RecordedLoss recordedLoss(BreakList own, List<ComparedLedger> ledgers) {
         if (own.hasRestoreAfter(time())) {
-            return false;
+            return RecordedLoss.RESTORED_LATER;
         }
         boolean takenOver = false;
         boolean older = false;
-        for (int shard = 0; shard < blocks.size(); shard++) {
-            if (!own.lossesMissingIn(breaks, shard).isEmpty()) {
-                return true;
+        for (ComparedLedger ledger : ledgers) {
+            if (!own.lossesMissingIn(breaks, ledger.shard()).isEmpty()) {
+                return RecordedLoss.RECOVERED;
             }
-            for (Break loss : breaks.lossesMissingIn(own, shard)) {
+            for (Break loss : breaks.lossesMissingIn(own, ledger.shard())) {
                 takenOver = true;
-                older |= loss.blocks() > blocks.get(shard);
+                older |= loss.blocks() > ledger.blocks();
             }
         }
-        return takenOver && !older;
+        return takenOver && !older ? RecordedLoss.TAKEN_OVER : RecordedLoss.NONE;
     }
 
-    /**
-     * Returns unless the backup has a block of this ledger that the ledger lacks. The backup of another ledger says nothing
-     * about this one.
-     *
-     * @param blocks how many the ledger has, counted after the backup was read
-     * @throws BackupRefusedException with the two ways in which the operator can go on
-     */
-    public void requireNotAhead(int shard, long blocks, Frames frames) throws IOException {
-        if (shard >= shards.size() || blocks == 0) {
-            return;
+    /** Says which block of this backup one of its ledgers lacks; null if it has them all. */
+    public @Nullable String mismatch(ComparedLedger ledger) throws IOException {
+        Shard end = shards.get(ledger.shard());
+        if (ledger.has(end.blocks(), end.lastHash())) {
+            return null;
         }
-        Shard end = shards.get(shard);
-        String name = shards.size() == 1 ? "this ledger" : "shard " + shard;
-        long shorter = Math.min(blocks, end.blocks());
-        LedgerBlock own =
-                LedgerBlock.received(name, frames.read(shorter - 1, shorter).get(0));
-        if (isOf(own.header().ledgerId()) && !own.hash().equals(end.lastHash())) {
-            throw new BackupRefusedException("the continuous backup " + url + " is ahead: it has " + end.blocks()
-                    + " blocks, and " + name
-                    + (blocks < end.blocks() ? " has only " + blocks : " has another block " + (shorter - 1))
-                    + ". If you have left blocks out on purpose, with --at or --salvage, set a new backup.url."
-                    + " Otherwise erased values and revoked rights may be back, and holds may be gone."
-                    + " To get these blocks, move the data directory away, and run 'blockdb-cli -d DIR restore " + url
-                    + "'; that leaves out what was written here since. To give them up, set a new backup.url, and"
-                    + " repeat their erasures, holds and revoked rights. " + WHEN_LEFT_BEHIND);
-        }
+        return "it has " + end.blocks() + " blocks, and "
+                + (shards.size() == 1 ? "this ledger" : "shard " + ledger.shard())
+                + (ledger.blocks() < end.blocks()
+                        ? " has only " + ledger.blocks()
+                        : " has another block " + (end.blocks() - 1));
     }
 }

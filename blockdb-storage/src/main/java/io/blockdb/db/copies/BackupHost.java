@@ -6,8 +6,26 @@ import org.jspecify.annotations.Nullable;
 /** What a continuous backup asks of the program that writes it. */
 @FunctionalInterface
 public interface BackupHost {
-    /** Tells this database from its copies. All members of a cluster have the same name. */
+    /** Tells this database from its restored copies. All members of a cluster have the same name, and so has a clone. */
     String name() throws IOException;
+
+    /** Tells this process from every other one. If it is empty, the lease has the note and the timing of release 0.5.0. */
+    default String token() {
+        return "";
+    }
+
+    /** Whether a lease with this name and a token, which may be empty, belongs to this cluster and can be continued at once. */
+    default boolean inherits(String token) {
+        return token.isEmpty();
+    }
+
+    /** Is called when a process with this name, from which nothing is inherited, has shown that it runs. */
+    default void cloneDetected() {}
+
+    /** Why not even a free or expired lease may be taken, or null. */
+    default @Nullable String takeoverForbidden() {
+        return null;
+    }
 
     /** Why packs must wait, or null. A member of a release without packs could not erase values in them. */
     default @Nullable String packsBlocked() {

@@ -28,7 +28,7 @@ public record BackupWriterFile(FileSystem fileSystem, Path root) {
      * @param id random, so that a restored directory gets another one
      * @param url where the backup was last seen
      * @param keyId of the key that encrypted it
-     * @param refusal why the server must not start with that URL
+     * @param refusal why release 0.5.0 has refused to start with that URL. Later ones use the file {@code BACKUP_CONFLICT}
      * @param encrypts whether this database has had a backup key, so that it must not go on without one
      */
     public record Content(String id, String url, String keyId, String refusal, boolean encrypts) {

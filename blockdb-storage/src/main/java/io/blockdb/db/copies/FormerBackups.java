@@ -23,6 +23,10 @@ import java.util.regex.Pattern;
  * @param root the data directory
  */
 public record FormerBackups(FileSystem fileSystem, Path root) {
+    /** Begins all advice to delete a backup. A server cannot know whether it is a copy whose original still writes there. */
+    static final String IF_UNUSED = "Another server may still use it, such as the original of a clone or a trial."
+            + " Only if no other server does, ";
+
     private static final Pattern LINE = Pattern.compile("^([0-9]{1,18}) (.+)$", Pattern.MULTILINE);
 
     /** A longer file was not written by BlockDB. */
@@ -82,14 +86,14 @@ public record FormerBackups(FileSystem fileSystem, Path root) {
     }
 
     /**
-     * The warning for a backup that no server writes any more.
+     * The warning for a backup that this server writes no more.
      *
      * @param present the URL of the backup that is in use, which may lie inside the former one; empty if there is none
      */
     public static String warning(String url, String present) {
         boolean nested = present.startsWith(url + "/") || present.startsWith(url + "\\");
-        return "the former continuous backup " + url + " gets no erasures. "
-                + (nested ? "It contains the present backup " + present + ", so delete only the rest" : "Delete it")
+        return "the former continuous backup " + url + " gets no erasures from this database. " + IF_UNUSED
+                + (nested ? "delete all of it except the present backup " + present : "delete it")
                 + ", once a newer backup works. Then empty each line with its URL in the data directory's files "
                 + DataDirectory.BACKUPS_FORMER + " and "
                 + DataDirectory.BACKUP_WRITER;

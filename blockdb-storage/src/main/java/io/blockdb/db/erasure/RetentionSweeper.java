@@ -148,6 +148,7 @@ public final class RetentionSweeper {
         this.recorder = recorder;
         this.breaks = breaks;
         this.readOnly = options.readOnly();
+        this.pauses.add(options.erasurePause());
         this.leap = new ClockJumpDetector(clock, views, infos);
         this.reportRoundsMax = options.readOnly() ? ROUNDS_MAX : REPORT_ROUNDS_MAX;
         this.duty = state.duties()

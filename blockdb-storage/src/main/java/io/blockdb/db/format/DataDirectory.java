@@ -57,6 +57,15 @@ public final class DataDirectory implements Closeable {
     /** Its name while it is replaced. */
     public static final String BACKUP_WRITER_TEMPORARY = BACKUP_WRITER + ".tmp";
 
+    /** Says why a server must not write to its continuous backup. It may be all that a lost directory contains. */
+    public static final String BACKUP_CONFLICT = "BACKUP_CONFLICT";
+
+    public static final String BACKUP_CONFLICT_TEMPORARY = BACKUP_CONFLICT + ".tmp";
+
+    /** What a directory may contain and still count as empty. The top of a new volume has {@code lost+found}. */
+    public static final Set<String> IN_EMPTY_DIRECTORY =
+            Set.of(FileSystem.LOST_AND_FOUND, BACKUP_CONFLICT, BACKUP_CONFLICT_TEMPORARY);
+
     public static final String BACKUPS_FORMER = "BACKUPS_FORMER";
 
     public static final String BACKUPS_FORMER_TEMPORARY = BACKUPS_FORMER + ".tmp";
@@ -228,7 +237,7 @@ public final class DataDirectory implements Closeable {
     /** Whether the directory contains a database. Throws if it contains other files instead. */
     private static boolean holdsDatabase(FileSystem fileSystem, Path root) throws IOException {
         List<String> names = new ArrayList<>(fileSystem.list(root));
-        names.remove(FileSystem.LOST_AND_FOUND);
+        names.removeAll(IN_EMPTY_DIRECTORY);
         if (names.contains(RESTORING) || names.contains(RESTORED)) {
             throw new NotADatabaseException(
                     root

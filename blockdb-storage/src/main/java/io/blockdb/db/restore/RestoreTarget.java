@@ -56,10 +56,9 @@ final class RestoreTarget {
         return temporary();
     }
 
-    /** The top of a new volume has {@code lost+found}. */
     private List<String> others(String own) throws IOException {
         return fileSystem.list(target).stream()
-                .filter(name -> !name.equals(own) && !name.equals(FileSystem.LOST_AND_FOUND))
+                .filter(name -> !name.equals(own) && !DataDirectory.IN_EMPTY_DIRECTORY.contains(name))
                 .toList();
     }
 
@@ -75,6 +74,7 @@ final class RestoreTarget {
     void create() throws IOException {
         try {
             DataDirectory.claim(fileSystem, temporary());
+            deleteAll(target.resolve(DataDirectory.BACKUP_CONFLICT)); // It was about the missing database.
         } catch (FileSystemException e) {
             throw new IOException(
                     "cannot write to " + target + ". This user needs the right to, and a symbolic link must"

@@ -1,0 +1,93 @@
+package io.blockdb.server.backup;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.blockdb.db.format.DataDirectory;
+import io.blockdb.io.AtomicFileWriter;
+import io.blockdb.io.DiskFileSystem;
+import io.blockdb.io.FileSystem;
+import io.blockdb.io.ReadableFile;
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.Locale;
+
+/**
+ * Why a server must not write to a continuous backup. It is kept in a file of the data directory, so that it still holds at a start
+ * at which the backup cannot be read. The file has a line for each part.
+ */
+record BackupConflict(Kind kind, String url, String reason) {
+    private static final FileSystem DISK = new DiskFileSystem();
+    private static final int LENGTH_MAX = 64 << 10;
+
+    /** What follows from a conflict. */
+    enum Kind {
+        /** There is none, and no file. */
+        NONE,
+        /** Another process has renewed the lease under this server's name. This one does not take it over. */
+        CLONED,
+        /** The server runs without its backup and its background erasure. */
+        DIVERGED,
+        /** The member forms no cluster from its own ledgers. It may still join one that has the missing blocks. */
+        REFUSED_AS_FOUNDER,
+        /** The server does not start. */
+        REFUSED
+    }
+
+    static BackupConflict none(String url) {
+        return new BackupConflict(Kind.NONE, url, "");
+    }
+
+    static Path fileIn(Path directory) {
+        return directory.resolve(DataDirectory.BACKUP_CONFLICT);
+    }
+
+    /** What a data directory has recorded about a URL. */
+    static BackupConflict read(Path directory, String url) throws IOException {
+        if (!DISK.exists(fileIn(directory))) {
+            return none(url);
+        }
+        try (ReadableFile file = DISK.openForReading(fileIn(directory))) {
+            byte[] bytes = new byte[(int) Math.min(LENGTH_MAX, file.size())];
+            BackupConflict found =
+                    parse(new String(bytes, 0, Math.max(0, file.read(0, bytes, 0, bytes.length)), UTF_8));
+            return found.url.equals(url) ? found : none(url);
+        } catch (NoSuchFileException deletedMeanwhile) {
+            return none(url);
+        } catch (IllegalArgumentException e) {
+            return new BackupConflict(
+                    Kind.REFUSED, url, "the record of a conflict with " + url + " is corrupt: " + e.getMessage());
+        }
+    }
+
+    /** @throws IllegalArgumentException if it is no {@link #text} */
+    static BackupConflict parse(String text) {
+        String[] lines = text.split("\r?\n", 3);
+        if (lines.length < 3) {
+            throw new IllegalArgumentException("expected 3 lines, found " + lines.length);
+        }
+        return new BackupConflict(Kind.valueOf(lines[0].toUpperCase(Locale.ROOT)), lines[1], lines[2].strip());
+    }
+
+    String text() {
+        return kind.name().toLowerCase(Locale.ROOT) + "\n" + url + "\n" + reason + "\n";
+    }
+
+    /** Replaces what a data directory has recorded. A directory that was lost is created. */
+    void writeTo(Path directory) throws IOException {
+        if (kind != Kind.NONE) {
+            byte[] bytes = text().getBytes(UTF_8);
+            DISK.createDirectories(directory);
+            AtomicFileWriter.write(
+                    DISK,
+                    directory,
+                    DataDirectory.BACKUP_CONFLICT,
+                    DataDirectory.BACKUP_CONFLICT_TEMPORARY,
+                    bytes,
+                    bytes.length);
+        } else if (DISK.exists(fileIn(directory))) {
+            DISK.delete(fileIn(directory));
+            DISK.syncDirectory(directory);
+        }
+    }
+}

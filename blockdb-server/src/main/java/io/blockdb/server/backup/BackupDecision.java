@@ -1,0 +1,163 @@
+package io.blockdb.server.backup;
+
+import io.blockdb.db.copies.BackupDifference;
+import io.blockdb.db.copies.BackupEnd;
+import io.blockdb.db.copies.BackupEnd.RecordedLoss;
+import io.blockdb.db.copies.BackupWriterFile;
+import io.blockdb.server.backup.BackupConflict.Kind;
+import io.blockdb.server.backup.BackupFinding.Different;
+import io.blockdb.server.backup.BackupFinding.Plain;
+import java.nio.file.Path;
+import java.util.Locale;
+import java.util.stream.Collectors;
+
+/**
+ * What a server does about its continuous backup. {@link #of} is a pure function, and the only place that decides this, before the
+ * start and while the server runs.
+ *
+ * @param reason for the operator; empty if the server goes on
+ */
+record BackupDecision(Action action, String reason) {
+    enum Action {
+        /** Serve, and write the backup once the lease allows it. */
+        PROCEED,
+        /** Serve, write nothing to the backup, and compare again later. */
+        RETRY,
+        /** Serve without the backup and without background erasure. */
+        SERVE_WITHOUT_BACKUP,
+        /** Do not start, or stop all members. */
+        REFUSE
+    }
+
+    /** What a data directory has had to do with the backup. */
+    enum Standing {
+        /** It has no database. */
+        EMPTY,
+        /** It was restored to the past, and is only read. */
+        PAST,
+        /** No server on it has continued this backup. That holds after every restore, also one by an older release. */
+        NEW,
+        /** A server on it has continued this backup. It may since have been replaced by an older copy of itself. */
+        CONTINUED,
+        /** Likewise, and it has had all blocks of the backup since this server started. So another server wrote the rest. */
+        MATCHED
+    }
+
+    /**
+     * @param directory the data directory, for the advice
+     * @param earlier what the directory has recorded about the backup's URL
+     */
+    static BackupDecision of(Path directory, Standing standing, BackupConflict earlier, BackupFinding found) {
+        String url = earlier.url();
+        if (found instanceof Different different) {
+            return ofDifferent(standing, earlier, different);
+        }
+        if (standing == Standing.EMPTY && found == Plain.UNRELATED) {
+            // A new database could never write to a backup that exists, so that backup shows that a ledger is missing.
+            return new BackupDecision(Action.REFUSE, missingDatabase(directory, url));
+        }
+        if (found != Plain.MATCHING && isRefusal(earlier)) {
+            return repeating(directory, earlier);
+        }
+        if (found == Plain.UNKNOWN) {
+            return new BackupDecision(Action.RETRY, url + " could not be compared with this database");
+        }
+        if (found == Plain.ABSENT && (standing == Standing.CONTINUED || standing == Standing.MATCHED)) {
+            return new BackupDecision(Action.RETRY, missingBackup(directory, url));
+        }
+        return new BackupDecision(Action.PROCEED, "");
+    }
+
+    private static BackupDecision ofDifferent(Standing standing, BackupConflict earlier, Different found) {
+        BackupDifference difference = found.difference();
+        // A fork that was accepted stays so while the backup's blocks cannot be read.
+        boolean fork = difference.failure().isEmpty() ? difference.own().count() > 0 : earlier.kind() == Kind.DIVERGED;
+        boolean harmless = fork && difference.protections().isEmpty();
+        boolean mayStart = switch (found.loss()) {
+            case RESTORED_LATER -> false;
+            // A loss that is recorded after a refusal, or that a growing backup has overtaken, does not remove its
+            // cause.
+            case RECOVERED, TAKEN_OVER -> harmless || !isRefusal(earlier);
+            case NONE -> harmless;
+        };
+        boolean serves = switch (standing) {
+            case EMPTY, NEW -> false;
+            case PAST -> true;
+            case CONTINUED -> mayStart;
+            case MATCHED -> found.loss() != RecordedLoss.RESTORED_LATER;
+        };
+        String consequence = "";
+        if (serves && standing != Standing.PAST) {
+            consequence = " This server keeps serving, without its backup and its background erasure"
+                    + (mayStart ? "." : ", but will refuse to start again with this backup.url.");
+        } else if (standing == Standing.NEW || standing == Standing.PAST) {
+            consequence = " If you have left blocks out on purpose, with --at or --salvage, set a new backup.url."
+                    + " Otherwise decide which history to keep.";
+        }
+        return new BackupDecision(
+                serves ? Action.SERVE_WITHOUT_BACKUP : Action.REFUSE,
+                describe(earlier.url(), found) + consequence + advise(earlier.url(), difference));
+    }
+
+    private static boolean isRefusal(BackupConflict conflict) {
+        return conflict.kind() == Kind.REFUSED || conflict.kind() == Kind.REFUSED_AS_FOUNDER;
+    }
+
+    private static String describe(String url, Different found) {
+        BackupDifference difference = found.difference();
+        String text = "the continuous backup " + url
+                + (difference.own().count() > 0 ? " has diverged from this database: " : " is ahead: ")
+                + found.mismatch() + ". Since their last common block, this database has "
+                + difference.own().text()
+                + " and the backup has " + difference.backup().text() + ".";
+        if (!difference.protections().isEmpty()) {
+            text += difference.protections().stream()
+                    .sorted()
+                    .map(each -> each.name().toLowerCase(Locale.ROOT) + "s")
+                    .collect(Collectors.joining(" and ", " The backup has ", " that this database lacks."));
+        }
+        return difference.failure().isEmpty()
+                ? text
+                : text + " The comparison did not finish (" + difference.failure() + ").";
+    }
+
+    private static String advise(String url, BackupDifference difference) {
+        boolean nothingToRepeat =
+                difference.protections().isEmpty() && difference.backup().exact();
+        boolean nothingToLose =
+                difference.own().count() == 0 && difference.own().exact();
+        return " To keep this database with all its writes, set a new backup.url and restart"
+                + (nothingToRepeat
+                        ? ""
+                        : ", then repeat the backup's erasures, holds and revocations that were intended")
+                + ". To take the backup's history instead"
+                + (nothingToLose ? "" : ", which loses " + difference.own().text())
+                + ", move the data directory away, and run 'blockdb-cli -d DIR restore " + url + "'. "
+                + BackupEnd.WHEN_LEFT_BEHIND;
+    }
+
+    private static BackupDecision repeating(Path directory, BackupConflict earlier) {
+        String repeated = ". An earlier start found this, and the backup does not show now that it is resolved. If it"
+                + " is, delete ";
+        // The reason is recorded again, and must not grow with each start.
+        int end = earlier.reason().indexOf(repeated);
+        return new BackupDecision(
+                Action.REFUSE,
+                (end < 0 ? earlier.reason() : earlier.reason().substring(0, end))
+                        + repeated
+                        + BackupConflict.fileIn(directory));
+    }
+
+    private static String missingDatabase(Path directory, String url) {
+        return "expected a database in " + directory + ", because " + url + " has a continuous backup, but found none."
+                + " Mount its volume, or correct --data-dir, --peers or --join. If the database is lost, empty the data"
+                + " directory, and run 'blockdb-cli -d DIR restore " + url + "', with --backup-key if it is encrypted."
+                + " To begin a new database, set a new backup.url. " + BackupEnd.WHEN_LEFT_BEHIND;
+    }
+
+    static String missingBackup(Path directory, String url) {
+        return url + " had the backup of this server, and is empty now: a disk is not mounted, or its objects were"
+                + " deleted. The backup resumes when they are back. To begin a new one there, delete "
+                + BackupWriterFile.onDisk(directory).path() + " and restart";
+    }
+}

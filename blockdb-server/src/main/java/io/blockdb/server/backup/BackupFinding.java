@@ -1,0 +1,60 @@
+package io.blockdb.server.backup;
+
+import io.blockdb.access.Principal;
+import io.blockdb.bucket.Bucket;
+import io.blockdb.db.BackupEncryption;
+import io.blockdb.db.ContinuousBackup;
+import io.blockdb.db.copies.BackupDifference;
+import io.blockdb.db.copies.BackupEnd;
+import io.blockdb.db.copies.BreakList;
+import io.blockdb.db.copies.ComparedLedger;
+import io.blockdb.service.Task;
+import java.io.IOException;
+import java.util.List;
+
+/** What a server has found at the URL of its continuous backup. {@link BackupDecision} says what follows from it. */
+sealed interface BackupFinding {
+    /** The findings that need no details. */
+    enum Plain implements BackupFinding {
+        /** The bucket does not answer, its key is missing, or the ledger cannot be read. */
+        UNKNOWN,
+        /** There is no backup. A disk that is not mounted looks the same. */
+        ABSENT,
+        /** A backup without a restore point of these ledgers. Its writer finds out whether it can be continued. */
+        UNRELATED,
+        /** The ledgers have all blocks of the backup. */
+        MATCHING
+    }
+
+    /**
+     * The backup has a block that the ledgers lack.
+     *
+     * @param mismatch as {@link BackupEnd#mismatch}
+     */
+    record Different(String mismatch, BackupDifference difference, BackupEnd.RecordedLoss loss)
+            implements BackupFinding {}
+
+    /** A database, or some of its shards. The tasks run only if the backup differs. */
+    record Database(List<ComparedLedger> ledgers, Task<BreakList> breaks, Task<List<Principal>> principals) {}
+
+    /** Compares a database with a backup that exists. */
+    static BackupFinding of(Bucket bucket, BackupEncryption keys, BackupEnd end, Database database) throws IOException {
+        List<ComparedLedger> ledgers = database.ledgers();
+        for (ComparedLedger ledger : ledgers) {
+            if (ledger.shard() >= end.shards().size() || !end.isOf(ledger.id())) {
+                return Plain.UNRELATED;
+            }
+        }
+        for (ComparedLedger ledger : ledgers) {
+            String mismatch = end.mismatch(ledger);
+            if (mismatch != null) {
+                return new Different(
+                        mismatch,
+                        ContinuousBackup.difference(
+                                bucket, keys, ledgers, database.principals().run()),
+                        end.recordedLoss(database.breaks().run(), ledgers));
+            }
+        }
+        return Plain.MATCHING;
+    }
+}

@@ -1,0 +1,123 @@
+package io.blockdb.server.backup;
+
+import io.blockdb.bucket.Bucket;
+import io.blockdb.db.copies.BackupWriterFile;
+import io.blockdb.server.backup.BackupConflict.Kind;
+import io.blockdb.server.backup.BackupDecision.Standing;
+import io.blockdb.server.config.ServerConfig;
+import io.blockdb.settings.DatabaseSettings;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * What a server knows about its data directory's relation to the continuous backup. It exists before the database opens, so that a
+ * recorded conflict pauses the background erasure from the first moment.
+ *
+ * <p>Threading: any thread.
+ */
+public final class BackupState {
+    private static final Logger LOG = LoggerFactory.getLogger(BackupState.class);
+
+    private final Path directory;
+    private final String url;
+    private volatile BackupConflict conflict;
+
+    /** Whether the database has had all blocks of the backup since this server started. */
+    private volatile boolean matched;
+
+    /** False if the conflict could not be written, so that a missing file is not the operator's doing. */
+    private boolean stored = true;
+
+    public BackupState(ServerConfig config) throws IOException {
+        Bucket bucket = config.backupBucket();
+        this.directory = config.get(DatabaseSettings.DATA_DIR).toAbsolutePath().normalize();
+        this.url = bucket == null ? "" : bucket.url();
+        this.conflict = bucket == null ? BackupConflict.none(url) : readConflict(directory, url);
+    }
+
+    /** Takes over a refusal that release 0.5.0 has recorded in another file, but not its advice to restore. */
+    private static BackupConflict readConflict(Path directory, String url) throws IOException {
+        BackupWriterFile file = BackupWriterFile.onDisk(directory);
+        BackupWriterFile.Content old = file.read();
+        if (old.url().equals(url) && !old.refusal().isEmpty()) {
+            String reason = "the continuous backup " + url + " has blocks that this database lacks. To keep this"
+                    + " database with all its writes, set a new backup.url";
+            new BackupConflict(Kind.REFUSED, url, reason).writeTo(directory);
+            file.write(new BackupWriterFile.Content(old.id(), url, old.keyId(), "", old.encrypts()));
+        }
+        return BackupConflict.read(directory, url);
+    }
+
+    Path directory() {
+        return directory;
+    }
+
+    /** Empty if no backup is configured. */
+    String url() {
+        return url;
+    }
+
+    BackupConflict conflict() {
+        return conflict;
+    }
+
+    /** The standing of a directory that has a database. */
+    Standing standing() throws IOException {
+        if (Files.exists(directory.resolve("PAST"))) {
+            return Standing.PAST;
+        }
+        if (!BackupWriterFile.onDisk(directory).read().url().equals(url)) {
+            return Standing.NEW;
+        }
+        return matched ? Standing.MATCHED : Standing.CONTINUED;
+    }
+
+    /** Why nothing may be erased in the background, or null. The other history may get a hold at any time. */
+    public @Nullable String whyErasurePauses() {
+        return conflict.kind() == Kind.DIVERGED
+                ? "the continuous backup " + url + " has blocks that this database lacks. Set a new backup.url, or"
+                        + " restore that backup"
+                : null;
+    }
+
+    /** A full or read-only disk does not change a decision, which then holds until the server stops. */
+    synchronized void record(Kind kind, String reason) {
+        BackupConflict next = new BackupConflict(kind, url, reason);
+        if (!next.equals(conflict)) {
+            try {
+                next.writeTo(directory);
+                stored = true;
+            } catch (IOException e) {
+                stored = false;
+                LOG.warn("{} was not updated for the next start: {}", BackupConflict.fileIn(directory), e.toString());
+            }
+            conflict = next;
+        }
+    }
+
+    /** The database has all blocks of the backup. So has an idle clone, whose conflict therefore stays. */
+    synchronized void recordMatch() {
+        matched = true;
+        if (conflict.kind() != Kind.CLONED) {
+            record(Kind.NONE, "");
+        }
+    }
+
+    /** This server or its cluster writes the backup, which ends every conflict. */
+    synchronized void recordUpload() {
+        matched = true;
+        record(Kind.NONE, "");
+    }
+
+    /** Whether a clone was seen, and the operator has not deleted the record of it. */
+    synchronized boolean isCloned() {
+        if (conflict.kind() == Kind.CLONED && stored && Files.notExists(BackupConflict.fileIn(directory))) {
+            conflict = BackupConflict.none(url);
+        }
+        return conflict.kind() == Kind.CLONED;
+    }
+}

@@ -1,0 +1,232 @@
+package io.blockdb.db.backup;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.blockdb.access.Principal;
+import io.blockdb.base.CorruptionException;
+import io.blockdb.db.backup.BucketFormat.End;
+import io.blockdb.db.backup.BucketFormat.Point;
+import io.blockdb.db.backup.BucketFormat.Step;
+import io.blockdb.db.backup.BucketFormat.Values;
+import io.blockdb.db.copies.BackupDifference;
+import io.blockdb.db.copies.BackupDifference.Protection;
+import io.blockdb.db.copies.BackupDifference.Writes;
+import io.blockdb.db.copies.ComparedLedger;
+import io.blockdb.db.format.Break;
+import io.blockdb.db.format.SystemTables;
+import io.blockdb.db.rules.ClientWrites;
+import io.blockdb.db.rules.CredentialsTable;
+import io.blockdb.db.rules.KeysTable;
+import io.blockdb.db.rules.PrincipalsTable;
+import io.blockdb.ledger.LedgerBlock;
+import io.blockdb.proof.EntryLeaf;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.Collections;
+import java.util.EnumSet;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * Finds where some ledgers and their continuous backup part, and reads what each side has from there on. It writes nothing. The work
+ * grows with the difference, and not with the common blocks.
+ *
+ * <p>Threading: one thread, for one comparison.
+ */
+public final class BucketComparison {
+    /**
+     * A server waits for the result before it starts. So each side is read only this far, unless the rest could still turn a
+     * harmless fork into one that lacks a protection.
+     */
+    private static final long COUNTED_BYTES = 256L << 20;
+
+    private final BucketObjects objects;
+    private final List<Position> positions;
+    private final Map<String, Principal> principals;
+    private final Set<Protection> protections = EnumSet.noneOf(Protection.class);
+    private long backupWrites;
+    private long backupBytes;
+
+    /** How far one ledger is compared. */
+    private static final class Position {
+        final ComparedLedger ledger;
+
+        /** The number of the backup's blocks that were read, and of those that the ledger has too. */
+        long read;
+
+        long common;
+
+        /** The ledger's frames from {@link #common} on. */
+        Iterator<byte[]> frames = Collections.emptyIterator();
+
+        Position(ComparedLedger ledger) {
+            this.ledger = ledger;
+        }
+
+        /** Takes the backup's next block, and returns whether the ledger has it too. */
+        boolean advance(LedgerBlock block) throws IOException {
+            if (read == common && common < ledger.blocks()) {
+                if (!frames.hasNext()) {
+                    frames = ledger.frames().read(common, ledger.blocks()).iterator();
+                }
+                common += ledger.parse(frames.next()).hash().equals(block.hash()) ? 1 : 0;
+            }
+            return ++read == common;
+        }
+    }
+
+    /** @param principals those of the database, against which a change in the backup counts as a revocation */
+    public BucketComparison(BucketObjects objects, List<ComparedLedger> ledgers, List<Principal> principals) {
+        this.objects = objects;
+        this.positions = ledgers.stream().map(Position::new).toList();
+        this.principals = principals.stream().collect(Collectors.toMap(Principal::id, each -> each));
+    }
+
+    /** A failure is part of the result, because the caller knows already that the two differ. */
+    public BackupDifference run() {
+        try {
+            boolean whole = readBackup();
+            return new BackupDifference(countOwnWrites(), new Writes(backupWrites, whole), protections, "");
+        } catch (IOException | UncheckedIOException e) {
+            return new BackupDifference(
+                    new Writes(0, false), new Writes(backupWrites, false), protections, String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** Returns whether it has read up to the newest restore point. */
+    private boolean readBackup() throws IOException {
+        new BucketMark(objects).requireKey();
+        PackCatalog catalog = new PackCatalog(objects);
+        Point newest = catalog.newestPoint(any -> true);
+        if (newest == null) {
+            throw new IOException(objects.url() + " has no restore point any more");
+        }
+        Point shared = catalog.newestPoint(this::isShared);
+        for (Position each : positions) {
+            each.common =
+                    shared == null ? 0 : shared.ends().get(each.ledger.shard()).blocks();
+            each.read = each.common;
+        }
+        BucketScanner.Sink sink = new BucketScanner.Sink() {
+            @Override
+            public void take(Step step, List<Values> values) throws IOException {
+                compare(step);
+            }
+
+            @Override
+            public void take(Point point) {}
+        };
+        try (BucketScanner scanner = new BucketScanner(objects, catalog, shared == null ? 0 : shared.steps(), sink)) {
+            while (scanner.position() < newest.steps()) {
+                if (backupBytes > COUNTED_BYTES && isDecided(newest)) {
+                    return false;
+                }
+                scanner.readNext(newest.steps());
+            }
+        }
+        return true;
+    }
+
+    private boolean isShared(List<End> ends) {
+        try {
+            for (Position each : positions) {
+                End end = ends.get(each.ledger.shard());
+                if (!each.ledger.has(end.blocks(), end.lastHash())) {
+                    return false;
+                }
+            }
+            return true;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e.getMessage(), e);
+        }
+    }
+
+    /** Whether the rest of the backup could only add to its number of writes. */
+    private boolean isDecided(Point newest) {
+        boolean onlyBehind = true;
+        for (Position each : positions) {
+            long inBackup = newest.ends().get(each.ledger.shard()).blocks();
+            if (each.read == each.common && each.common < Math.min(inBackup, each.ledger.blocks())) {
+                return false;
+            }
+            onlyBehind &= each.common == each.ledger.blocks();
+        }
+        return onlyBehind || !protections.isEmpty();
+    }
+
+    private void compare(Step step) throws IOException {
+        for (Position each : positions) {
+            for (LedgerBlock block : step.shards().get(each.ledger.shard())) {
+                long height = block.header().height();
+                if (height > each.read) {
+                    throw new CorruptionException(
+                            objects.url(), 0, 0, "expected block " + each.read + ", found block " + height);
+                }
+                // A pack begins before the shared point, and a block may come twice.
+                if (height == each.read && !each.advance(block)) {
+                    backupWrites += ClientWrites.countIn(block);
+                    backupBytes += block.frameLength();
+                    addProtections(block);
+                }
+            }
+        }
+    }
+
+    private void addProtections(LedgerBlock block) throws IOException {
+        for (int i = 0; i < block.entryCount(); i++) {
+            EntryLeaf leaf = block.leaf(i);
+            if (leaf.isOf(SystemTables.ERASURES)) {
+                protections.add(Protection.ERASURE);
+            } else if (leaf.isOf(SystemTables.HOLDS)) {
+                protections.add(Protection.HOLD);
+            } else if (revokes(leaf, block, i)) {
+                protections.add(Protection.REVOCATION);
+            }
+        }
+    }
+
+    /** A new principal, token or key takes nothing away, and neither does a wider permission. */
+    private boolean revokes(EntryLeaf leaf, LedgerBlock block, int index) throws IOException {
+        if (leaf.isOf(SystemTables.KEYS)) {
+            return !KeysTable.parse(block.value(index).value()).active();
+        }
+        if (leaf.isOf(SystemTables.BREAKS)) {
+            return Break.parse(block.value(index).value(), leaf.author()).kind() == Break.Kind.STOLEN_KEY;
+        }
+        if (leaf.isOf(SystemTables.CREDENTIALS)) {
+            return CredentialsTable.isPassword(leaf.key()) && principals.containsKey(PrincipalsTable.idIn(leaf.key()));
+        }
+        if (!leaf.isOf(SystemTables.PRINCIPALS)) {
+            return false;
+        }
+        byte[] value = block.value(index).value();
+        if (!PrincipalsTable.isPrincipal(leaf.key())) {
+            return !PrincipalsTable.token(leaf.key(), value).active();
+        }
+        Principal ours = principals.get(new String(leaf.key(), UTF_8));
+        Principal theirs = PrincipalsTable.principal(leaf.key(), value);
+        return ours != null && (!theirs.active() || !theirs.grants().containsAll(ours.grants()));
+    }
+
+    private Writes countOwnWrites() throws IOException {
+        long writes = 0;
+        long bytes = 0;
+        for (Position each : positions) {
+            ComparedLedger ledger = each.ledger;
+            for (long height = each.common; height < ledger.blocks(); ) {
+                if (writes > 0 && bytes > COUNTED_BYTES) {
+                    return new Writes(writes, false);
+                }
+                for (byte[] frame : ledger.frames().read(height, ledger.blocks())) {
+                    writes += ClientWrites.countIn(ledger.parse(frame));
+                    bytes += frame.length;
+                    height++;
+                }
+            }
+        }
+        return new Writes(writes, true);
+    }
+}

@@ -106,6 +106,16 @@ public record AnswerRequest(
                 complete);
     }
 
+    /**
+     * The request for a member that may run release 0.5.0. To prove an answer that has only {@link Corrections}, that release adds
+     * all other corrected records, with their values. It adds none if it is asked for no proof.
+     */
+    public AnswerRequest forOlderMember() {
+        return Corrections.areAskedBy(question)
+                ? new AnswerRequest(question, authors, fromTime, toTime, made, page, rights, false)
+                : this;
+    }
+
     private static List<String> leftOutOfDiff(
             Moment end, @Nullable ReadPoint start, EvidenceQuestion question, EvidenceRights rights)
             throws IOException {

@@ -63,28 +63,6 @@ final class AnswerSelector {
         }
     }
 
-    /** Also selects the records whose {@link Corrections} are of other kinds than the question's. Totals count those, too. */
-    void addCorrections() throws IOException {
-        DiffQuery query = DiffQuery.of(question.table()).keysOnly();
-        do {
-            DiffPage page = to.diff(from, query);
-            for (RecordChange change : page.changes()) {
-                if (hasCorrection(change)) {
-                    addRecord(change);
-                }
-            }
-            query = query.after(page.next());
-        } while (query.position() != null);
-    }
-
-    /** A record with more events than are listed has several writes among them. */
-    private static boolean hasCorrection(RecordChange change) {
-        long writes = change.events().stream()
-                .filter(event -> event.kind() != RecordChange.Kind.EXPIRED && event.kind() != RecordChange.Kind.ERASED)
-                .count();
-        return writes > (change.baseSequence() < 0 ? 1 : 0);
-    }
-
     /** The selected entries that lie in the period. */
     NavigableSet<Long> writes() {
         return sequences.tailSet(from.sequence(), true);

@@ -100,7 +100,7 @@ public final class AnswerWriter {
         Checkpoint count = count(period, head);
         try {
             confirmRoot(head.treeSize()); // An older confirmation could not be proved to continue the checkpoint.
-            AnswerSelector selected = select(period, false);
+            AnswerSelector selected = select(period);
             part.beginning(FIRST_VERSION, head, request.page(), request.made(), question::write);
             part.bounds(period.start, period.end, head);
             records(selected, count, head);
@@ -121,9 +121,8 @@ public final class AnswerWriter {
             Task<Checkpoint> checkpoints, List<AnchoredCheckpoint> anchors, Recording recording, boolean admin)
             throws IOException {
         writeRoot();
-        boolean corrections = Corrections.areAskedBy(question);
         long time = timeToReach(recording);
-        for (int attempt = 1; attempt <= ATTEMPTS; ) {
+        for (int attempt = 1; attempt <= ATTEMPTS; attempt++) {
             long present = attempt < ATTEMPTS ? present(time, admin) : size();
             Blocks period = period(size(), present);
             confirmRoot(period.end);
@@ -134,19 +133,15 @@ public final class AnswerWriter {
                         db.engine().count(table, period.start, period.end); // It may be pending, so it comes early.
             }
             try {
-                AnswerSelector selected = select(period, totals && corrections);
+                AnswerSelector selected = select(period);
                 // It is signed last. Whoever compares it with their own checkpoint thereby compares every root.
                 Checkpoint head = checkpoints.run();
                 if (period.equals(period(head.treeSize(), period.end))) {
                     lines(period, recording, selected, totals, head);
                     return part.end(head, anchors);
                 }
-                attempt++;
             } catch (StoreException e) {
-                if (e.code() != ErrorCode.TOO_LARGE || !totals || !corrections) {
-                    throw withAdvice(e, period);
-                }
-                corrections = false; // The answer alone may fit. Then it is signed, and not proved.
+                throw withAdvice(e, period);
             }
             part = emptyPart();
         }
@@ -271,16 +266,12 @@ public final class AnswerWriter {
     }
 
     /**
-     * Selects the records, and makes their proofs of state.
-     *
-     * @param corrections whether to add every record with a write to an existing key
+     * Selects the records of the answer, and makes their proofs of state. No other record is added for the sake of a proof: if
+     * the totals count writes that the answer lacks, its completeness is only signed.
      */
-    private AnswerSelector select(Blocks period, boolean corrections) throws IOException {
+    private AnswerSelector select(Blocks period) throws IOException {
         AnswerSelector selected = new AnswerSelector(db, request, period.start, period.end, bytesMax);
         selected.select();
-        if (corrections) {
-            selected.addCorrections();
-        }
         if (proved) {
             for (byte[] key : selected.keys) {
                 for (long blocks : question.provedAt(period.start, period.end)) {

@@ -3,6 +3,7 @@ package io.blockdb.cli.verdict;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
@@ -94,6 +95,21 @@ final class Model {
 
     private Set<String> authors(Predicate<Change> wanted) {
         return changes.stream().filter(wanted).map(each -> each.author).collect(Collectors.toSet());
+    }
+
+    /** Whether the period has used a key again for a record outside the answer. Only that record could complete the proof. */
+    boolean proofNeedsOtherRecord(Question question) {
+        Set<String> used = new HashSet<>();
+        Set<String> usedAgain = new HashSet<>();
+        Set<String> answer = new HashSet<>();
+        for (Change each : changes) {
+            if (each.arrived != null
+                    && !used.add(each.key)
+                    && each.arrived.isIn(question.from(), question.endOr(Long.MAX_VALUE))) {
+                (each.corrects ? answer : usedAgain).add(each.key);
+            }
+        }
+        return question.form() == Question.Form.CORRECTIONS && !answer.containsAll(usedAgain);
     }
 
     boolean isUnbroken(Question question) {

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
  *   <li>"Proved", against the true newest checkpoint, implies the ledger's true writes up to the printed date.
  *   <li>A tick from the honest server, also through the proxy, implies the source's changes up to the printed date.
  *   <li>{@code verify --evidence} on the true ledger passes no wrong answer.
- *   <li>Honest, unbroken cases get the tick, also after a rotation.
+ *   <li>Honest, unbroken cases get the tick, also after a rotation. If the proof needs a record outside the answer, they are signed.
  *   <li>Java, JavaScript and the rendered page agree on claims and reasons.
  * </ol>
  */
@@ -275,8 +275,9 @@ final class VerdictModelTest {
         Finding found = judgeHonest(question, lastFile, Bringing.CHECKPOINTS);
         if (question.form() != Form.FILTERED && question.form() != Form.SEARCH && model.isUnbroken(question)) {
             require(
-                    "4: the honest case gets the tick",
-                    found.hasTick() && found.word("not_rewritten").equals("proved"),
+                    "4: the honest case gets the tick, unless that would disclose a record",
+                    found.headline().startsWith(model.proofNeedsOtherRecord(question) ? "Signed" : "✓")
+                            && found.word("not_rewritten").equals("proved"),
                     question,
                     found);
             // A follower that lags brings changes from before the start.

@@ -80,6 +80,13 @@ public final class EvidenceFiles {
         /** As {@link #answer}, in version 4. A member of release 0.4.0 refuses the call. */
         byte[] answerWithBreaks(AnswerRequest request, Recording recording, boolean admin, int bytesMax)
                 throws IOException;
+
+        /**
+         * As {@link #answerWithBreaks}. A member of release 0.5.0 refuses the call, so the caller knows that the part has no record
+         * outside the answer.
+         */
+        byte[] answerWithoutOtherRecords(AnswerRequest request, Recording recording, boolean admin, int bytesMax)
+                throws IOException;
     }
 
     EvidenceFiles(Node node, AnchorScheduler anchors) {
@@ -128,7 +135,7 @@ public final class EvidenceFiles {
         return withBreaks ? newestServed(newest, older) : older.run();
     }
 
-    /** A shard whose members all run an older release has only the older format. The file's verdict then says so. */
+    /** A shard whose members all run an older release serves only the older call. The file's verdict then says what it lacks. */
     private static byte[] newestServed(Task<byte[]> newest, Task<byte[]> older) throws IOException {
         try {
             return newest.run();
@@ -155,15 +162,7 @@ public final class EvidenceFiles {
         AnswerRequest request = AnswerRequest.of(node.store(), question, rights, made, complete);
         Task<byte[]> older =
                 () -> collect(guard, question.wholeTable(), rights, -1, left -> holder -> holder.answer(request, left));
-        Task<byte[]> newest = () -> {
-            Recording recording = question.recording(node.store());
-            return collect(
-                    guard,
-                    question.wholeTable(),
-                    rights,
-                    -1,
-                    left -> holder -> holder.answerWithBreaks(request, recording, caller.isAdmin(), left));
-        };
+        Task<byte[]> newest = () -> answerWithBreaks(guard, request, caller.isAdmin());
         try {
             return withBreaks ? newestServed(newest, older) : older.run();
         } catch (NotServedException e) {
@@ -171,6 +170,27 @@ public final class EvidenceFiles {
                     e.getMessage()
                             + ". If its members still run release 0.3.0, upgrade one of them, or use 'blockdb-cli evidence --format 2'");
         }
+    }
+
+    /** The file in version 4. It goes without the proof of completeness if an older member would add other records for that. */
+    private byte[] answerWithBreaks(AccessGuard guard, AnswerRequest request, boolean admin) throws IOException {
+        Recording recording = request.question().recording(node.store());
+        EvidenceSelection table = request.question().wholeTable();
+        AnswerRequest forOlder = request.forOlderMember();
+        Task<byte[]> fromAnyMember = () -> collect(
+                guard,
+                table,
+                request.rights(),
+                -1,
+                left -> holder -> holder.answerWithBreaks(forOlder, recording, admin, left));
+        Task<byte[]> fromUpgradedMembers = () -> collect(
+                guard,
+                table,
+                request.rights(),
+                -1,
+                left -> holder -> holder.answerWithoutOtherRecords(request, recording, admin, left));
+        // The search for an upgraded member takes seconds to fail, so it is made only if it can give a better file.
+        return forOlder.equals(request) ? fromAnyMember.run() : newestServed(fromUpgradedMembers, fromAnyMember);
     }
 
     /**
@@ -269,6 +289,12 @@ public final class EvidenceFiles {
                     request.question().table(),
                     (ledger, anchored) -> new AnswerWriter(ledger, ledger::cosigned, request, bytesMax)
                             .write(ledger::cosignedCheckpoint, anchored, recording, admin));
+        }
+
+        @Override
+        public byte[] answerWithoutOtherRecords(AnswerRequest request, Recording recording, boolean admin, int bytesMax)
+                throws IOException {
+            return answerWithBreaks(request, recording, admin, bytesMax);
         }
 
         private byte[] write(

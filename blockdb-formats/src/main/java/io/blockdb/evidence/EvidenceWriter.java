@@ -132,7 +132,7 @@ public final class EvidenceWriter {
     }
 
     /**
-     * Returns the part in version 4.
+     * Returns the part in version 4. That may add totals to the ledger.
      *
      * @param checkpoints signs the ledger as it is. It is called after the proofs of state, so that it covers their roots
      * @param recording that of the table from its beginning, in all shards
@@ -156,7 +156,12 @@ public final class EvidenceWriter {
         // The file has the date of its oldest part. So an idle shard must show that it has reached the present.
         long time = !selection.oneKey() && db.shard().layout() != null ? made : Math.min(made, recording.loaded());
         boolean totals = !reaches(known, time) && db.engine().totals().record(selection.table(), end, end, admin);
-        end = totals ? end : known;
+        if (!totals && known < end) {
+            // The ledger has gone on since the root. Without later totals, the file would look like one from an old
+            // copy.
+            end = db.engine().totals().recordIdle(selection.table(), known, end, admin);
+            totals = end > known;
+        }
         if (root != null) {
             proveState(selection.question(end));
         }

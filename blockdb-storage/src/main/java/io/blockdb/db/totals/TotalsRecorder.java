@@ -16,6 +16,7 @@ import io.blockdb.db.state.LedgerState;
 import io.blockdb.io.Environment;
 import io.blockdb.ledger.DiskFullException;
 import io.blockdb.ledger.LedgerBlock;
+import io.blockdb.proof.BlockHeader;
 import io.blockdb.proof.EntryLeaf;
 import io.blockdb.proof.evidence.Totals;
 import java.io.IOException;
@@ -98,12 +99,56 @@ public final class TotalsRecorder {
         for (long sequence = first; sequence < head.entries(); sequence++) {
             LedgerBlock block = state.ledger().bodyOfSequence(sequence);
             EntryLeaf leaf = block.leaf((int) (sequence - block.header().firstSequence()));
-            if (!(leaf.isOf(SystemTables.TOTALS) || leaf.isOf(SystemTables.FORMAT))
-                    || clock.micros() - block.header().timestamp() >= PRESENT_MICROS) {
+            if (!isOfTotals(leaf) || clock.micros() - block.header().timestamp() >= PRESENT_MICROS) {
                 return head.blocks();
             }
         }
         return newest.blocks();
+    }
+
+    /**
+     * Finds or writes totals which show that a table has been idle until the ledger's newest block. They end just before that block,
+     * so that its time dates the proof. If they included it, their own block would, and an old copy would show today's date.
+     *
+     * @param known the table has no entry from this block to before {@code end}
+     * @param admin as for {@link #record}
+     * @return the number of blocks of the latest totals; {@code known} if there are no later ones
+     * @throws CheckpointPendingException as {@link #record} does
+     */
+    public long recordIdle(TableName table, long known, long end, boolean admin) throws IOException {
+        long recorded = Math.max(known, newest(table, end).blocks());
+        BlockHeader newest = newestWithoutProofs(end);
+        if (newest.height() <= recorded) {
+            return recorded;
+        }
+        // Readers who save one record after another must not use up the totals that the proof of a period needs.
+        boolean reuses = !admin && recorded > known && newest.timestamp() - timeOf(recorded) < PRESENT_MICROS;
+        return !reuses && record(table, newest.height(), newest.height(), admin) ? newest.height() : recorded;
+    }
+
+    /** The last block before {@code end}, not counting the few that requests for proofs have added after it. */
+    private BlockHeader newestWithoutProofs(long end) throws IOException {
+        long last = state.ledger().pointAt(end).entries() - 1;
+        long first = Math.max(0, last - PRESENT_ENTRIES_MAX);
+        for (long sequence = last; ; sequence--) {
+            LedgerBlock block = state.ledger().bodyOfSequence(sequence);
+            EntryLeaf leaf = block.leaf((int) (sequence - block.header().firstSequence()));
+            if (sequence == first || !(isOfTotals(leaf) || leaf.isOf(SystemTables.STATE))) {
+                return block.header();
+            }
+        }
+    }
+
+    private long timeOf(long height) throws IOException {
+        return state.ledger()
+                .bodyOfSequence(state.ledger().pointAt(height).entries())
+                .header()
+                .timestamp();
+    }
+
+    /** Whether an entry has totals, or raises the level as the first totals do. */
+    private static boolean isOfTotals(EntryLeaf leaf) {
+        return leaf.isOf(SystemTables.TOTALS) || leaf.isOf(SystemTables.FORMAT);
     }
 
     /**

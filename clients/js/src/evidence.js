@@ -100,7 +100,7 @@ export function inNewestVersion(request, send) {
 }
 
 /**
- * Fetches and checks an evidence file. It must have all remembered blocks.
+ * Fetches and checks an evidence file. It must have all remembered blocks, and no record outside its answer.
  *
  * @param {Trust} trust
  * @param {EvidenceOptions} options
@@ -129,6 +129,16 @@ export async function fetchEvidence(trust, options) {
   }
   for (const { head, shard } of proved.parts) {
     await ledgers[shard].advance(head, before[shard], signal);
+  }
+  if (proved.revealedRecords.length > 0) {
+    if (options.withoutCompleteness) {
+      throw new UnprovedError(
+        "the server's file has records outside the answer: upgrade all servers, and ask again",
+        file,
+      );
+    }
+    // A server of release 0.5.0 adds them only for the proof. Without it, the verdict says that Complete is signed.
+    return fetchEvidence(trust, { ...options, withoutCompleteness: true });
   }
   const { verdict, complete, revealedKeys, selection } = proved;
   return { html: file, verdict, complete, revealedKeys, ...(selection && { selection }) };

@@ -13,6 +13,7 @@ import "./shards.js";
 import "./proved.js";
 import "./verified.js";
 import "./diff.js";
+import "./evidence.js";
 import "./history.js";
 import "./file-digest.js";
 import "./testing.js";

@@ -12,6 +12,7 @@ import {
   parseSigners,
 } from "./checkpoint.js";
 import { KnownBlocks } from "./coverage.js";
+import { disclosuresOf } from "./disclosures.js";
 import { hashesOf, mustHave, numberOf, StrictJson, stringOf } from "./json.js";
 import { compareKept } from "./kept.js";
 import { shardOf } from "./layout.js";
@@ -19,7 +20,6 @@ import { checkAnswer, checkLinkedPage, parseQuestion, totalsAround } from "./que
 import { checkParsed, receiptUnder } from "./receipt.js";
 import { parseRecording } from "./recording.js";
 import { must, Refused, Unreadable } from "./refused.js";
-import { keysOutside } from "./search.js";
 import { selectionOf, verdictOf } from "./verdict.js";
 
 /**
@@ -359,18 +359,16 @@ export async function checkEvidenceData(data, signers, threshold, kept = { check
     !question || signers.flat().every(({ name }) => origins.includes(ledgerOf(name))),
     "the file lacks a ledger that the keys name. A shard is missing, or the keys belong to several databases",
   );
-  const covered = await compareKept(
+  await compareKept(
     parts.map(({ head }) => head),
     kept,
     signers,
     threshold,
   );
-  const verdict = verdictOf(parts, unlinked, covered);
-  const keys = question ? parts.flatMap((part) => part.revisions.map((entry) => entry.key)) : [key];
-  const revealedKeys = keysOutside(
-    parts.flatMap((part) => part.shown),
-    { keys, arePrefixes: !question && !oneKey },
+  const covered = parts.map(({ head }) =>
+    Math.max(0, ...kept.checkpoints.filter(({ origin }) => origin === head.origin).map(({ size }) => size)),
   );
+  const verdict = verdictOf(parts, unlinked, covered);
   return {
     table,
     oneKey,
@@ -382,7 +380,7 @@ export async function checkEvidenceData(data, signers, threshold, kept = { check
     verdict,
     selection: question && selectionOf(verdict),
     complete: verdict.claims.complete.word === "proved" && !verdict.claims.recorded.reasons.includes("break"),
-    revealedKeys,
+    ...disclosuresOf(parts),
     parts,
   };
 }

@@ -131,15 +131,17 @@ export async function searchRuns(runs, { low, high, at, history }) {
  *
  * @param {string[]} shown
  * @param {{keys: Uint8Array[], arePrefixes: boolean}} chosen
+ * @param {Uint8Array[]} [inEntries] further keys, which are shown whole
  * @returns {{key: Uint8Array, whole: boolean}[]}
  */
-export function keysOutside(shown, chosen) {
+export function keysOutside(shown, chosen, inEntries = []) {
   const own = chosen.keys.map(binaryOf);
   /** @type {(one: {key: string, whole: boolean}, other?: string) => boolean} */
   const mayBe = ({ key, whole }, other) => (whole ? other === key : Boolean(other?.startsWith(key)));
   return shown
     .map((text) => text.slice(0, ESCAPED_MAX).split("\0\0"))
     .map(([key, ...rest]) => ({ key: key.replace(/\0$/, "").replaceAll("\0\xff", "\0"), whole: rest.length > 0 }))
+    .concat(inEntries.map((key) => ({ key: binaryOf(key), whole: true })))
     .sort((one, other) => (one.key === other.key ? +one.whole - +other.whole : one.key < other.key ? -1 : 1))
     .filter((one, i, all) => !mayBe(one, all[i + 1]?.key))
     .filter((one) => !own.some((key) => mayBe(one, key) || (chosen.arePrefixes && one.key.startsWith(key))))

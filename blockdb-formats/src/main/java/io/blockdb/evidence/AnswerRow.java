@@ -50,6 +50,11 @@ public record AnswerRow(
         return rows;
     }
 
+    /** The key of its record. The entry of an erasure has a key of its own. */
+    byte[] key() {
+        return Objects.requireNonNullElse(before, entry).key();
+    }
+
     /** The time that decides what had expired at a moment. */
     private static long time(Answer answer, @Nullable String moment, ToLongFunction<Answer.Period> ofBlock) {
         return Objects.requireNonNullElse(

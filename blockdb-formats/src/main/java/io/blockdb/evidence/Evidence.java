@@ -9,11 +9,15 @@ import io.blockdb.proof.ProvedEntry;
 import io.blockdb.proof.ShardLayout;
 import io.blockdb.proof.VerifierKey;
 import io.blockdb.service.Recording;
+import java.io.IOException;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
+import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -86,7 +90,7 @@ public record Evidence(EvidenceSelection selection, List<Part> parts, boolean un
             return version >= EvidenceWriter.VERSION;
         }
 
-        /** Whether the checker chooses the rows by their kinds, so that the part may have other records too. */
+        /** Whether the checker chooses the rows by their kinds. Such a part of release 0.5.0 may have other records too. */
         boolean appliesKind() {
             return tellsOfBreaks() && question != null && question.filtersOnlyByKind();
         }
@@ -113,6 +117,14 @@ public record Evidence(EvidenceSelection selection, List<Part> parts, boolean un
      */
     public record Anchor(Checkpoint checkpoint, Map<String, Long> accepted) {}
 
+    /**
+     * A record outside the answer whose entries are in the file, with their times and authors.
+     *
+     * @param key its key
+     * @param values how many of these entries have their values
+     */
+    public record RevealedRecord(byte[] key, long values) {}
+
     /** What the file says to its question; null if it has whole histories instead. */
     public @Nullable Answer answer() {
         EvidenceQuestion question = parts.get(0).beginning().question();
@@ -129,13 +141,49 @@ public record Evidence(EvidenceSelection selection, List<Part> parts, boolean un
         return parts.stream().allMatch(part -> part.coverage().proves() != Coverage.Proves.NOTHING);
     }
 
-    /** What the proofs of completeness show of the keys of other records. */
+    /** The keys that it shows of other records: in its proofs of completeness, and in its {@link #revealedRecords}. */
     public List<RevealedKey> revealedKeys() {
-        List<RevealedKey> shown =
-                parts.stream().flatMap(part -> part.shownKeys().stream()).toList();
-        return answer() == null
-                ? RevealedKey.outside(selection, shown)
-                : RevealedKey.outside(Answer.byKey(revisions()).navigableKeySet(), shown);
+        List<RevealedKey> shown = Stream.concat(
+                        parts.stream().flatMap(part -> part.shownKeys().stream()),
+                        revealedRecords().stream().map(other -> new RevealedKey(other.key(), true)))
+                .toList();
+        return answer() == null ? RevealedKey.outside(selection, shown) : RevealedKey.outside(keysOfAnswer(), shown);
+    }
+
+    /** The records that have entries in the file, but no row in its answer. Release 0.5.0 has added such records to its proofs. */
+    public List<RevealedRecord> revealedRecords() {
+        NavigableSet<byte[]> asked = keysOfAnswer();
+        return Answer.byKey(revisions()).entrySet().stream()
+                .filter(history -> !asked.contains(history.getKey()))
+                .map(history -> new RevealedRecord(
+                        history.getKey(),
+                        history.getValue().stream()
+                                .filter(each -> each.entry().value() != null)
+                                .count()))
+                .toList();
+    }
+
+    /** All {@link #revisions} of the records in the answer, including those that are no row themselves. */
+    public List<Revision> revisionsOfAnswer() {
+        NavigableSet<byte[]> asked = keysOfAnswer();
+        return revisions().stream()
+                .filter(each -> asked.contains(each.entry().key()))
+                .toList();
+    }
+
+    private NavigableSet<byte[]> keysOfAnswer() {
+        Answer answer = answer();
+        if (answer == null) {
+            // Whole histories are not valid with an entry outside their selection.
+            return Answer.byKey(revisions()).navigableKeySet();
+        }
+        NavigableSet<byte[]> keys = new TreeSet<>(Arrays::compareUnsigned);
+        try {
+            AnswerRow.of(answer).forEach(row -> keys.add(row.key()));
+        } catch (IOException e) {
+            throw new IllegalStateException("the rows of checked entries are derived without I/O", e);
+        }
+        return keys;
     }
 
     /** The revisions of all parts by key, and for each key the oldest first. */

@@ -276,8 +276,7 @@ final class PartAudit {
 
     private void expect(EvidenceQuestion.Kind kind, List<AnswerRow> rows) {
         for (AnswerRow row : rows) {
-            // The entry of an erasure has a key of its own.
-            byte[] key = Objects.requireNonNullElse(row.before(), row.entry()).key();
+            byte[] key = row.key();
             List<Evidence.Revision> history = records.get(key);
             if (history != null && (kind != EvidenceQuestion.Kind.FIND || row.kind() == Kind.ADDED)) {
                 Row expected = new Row(

@@ -91,6 +91,19 @@ function verdictView({ verdict: { mark, headline, claims } }, agreement) {
   </section>`;
 }
 
+/** @param {Evidence} evidence It names the records outside the answer, and never repeats their values. */
+function disclosureOf({ revealedRecords: records }) {
+  const values = records.reduce((sum, record) => sum + record.values, 0);
+  return html`<section class="caution" role="alert">
+    <h2>This file discloses ${counted(records.length, "record")} outside its answer</h2>
+    <p>
+      Its data has their times, authors and ${counted(values, "value")} in clear text. That does not affect the verdict. Do not pass
+      this file on. Ask its owner for a new one, from a release after 0.5.0.
+    </p>
+    <p>${records.map(({ key }, i) => html`${i > 0 ? ", " : ""}${keyOf(key)}`)}</p>
+  </section>`;
+}
+
 /** @param {Evidence} evidence */
 function cautionOf({ parts }) {
   return html`<section class="caution">
@@ -176,6 +189,7 @@ export async function reportOf(evidence, check, { name, agreement } = {}) {
     </header>
     ${check === "foreign" ? FOREIGN : nothing}
     ${check === "changed" ? CHANGED : verdictView(evidence, agreement)}
+    ${evidence.revealedRecords.length > 0 ? disclosureOf(evidence) : nothing}
     ${check === "itself" ? cautionOf(evidence) : nothing}
     ${question ? html`<section class="ledger"><h2>The question</h2>${factsOf(questionInWords(evidence, question))}</section>` : nothing}
     ${question ? await answerOf(evidence, question, stories) : historiesOf(evidence, stories)}

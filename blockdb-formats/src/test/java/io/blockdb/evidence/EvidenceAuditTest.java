@@ -136,6 +136,7 @@ class EvidenceAuditTest {
         AuditFindings found = audit(data);
         assertEquals(List.of(), found.differences(), () -> data.substring(0, 200));
         assertTrue(found.notes().toString().contains(note), found.notes()::toString);
+        assertEquals(List.of(), EvidenceChecker.checkWithOwnKeys(data).revealedRecords());
     }
 
     private void fails(String difference, String data) throws Exception {
@@ -196,17 +197,33 @@ class EvidenceAuditTest {
         }
     }
 
+    /** Whether a file has each record that was written again from a sequence on. */
+    private boolean hasAllCorrected(String file, long first) throws IOException {
+        for (int i = 0; i < 8; i++) {
+            List<Revision> history = db.history(PAY, ("k" + i).getBytes(UTF_8));
+            boolean corrected = history.size() > 1 && history.stream().anyMatch(each -> each.sequence() >= first);
+            if (corrected && !file.contains("{\"record\":\"k" + i + '"')) {
+                return false;
+            }
+        }
+        return true;
+    }
+
     @Test
-    void correctionsAreProvedAlsoAfterDeletesAndExpiries() throws Exception {
+    void correctionsAreProvedExactlyIfTheAnswerHasThemAll() throws Exception {
         Random random = Seed.random();
         db.provedTables().set(PAY, true, "");
         for (String kinds : List.of("changed,deleted", "deleted", "changed")) {
+            long first = db.snapshot().sequence();
             from = later();
             changeAtRandom(random);
             put("new " + kinds, 1);
             for (Kind kind : List.of(Kind.DIFF, Kind.LOG)) {
                 String file = answer(kind, Map.of("kind", kinds));
-                assertEquals(Verdict.Mark.TICK, verdict(file).mark(), kind + " " + kinds);
+                assertEquals(
+                        hasAllCorrected(file, first) ? Verdict.Mark.TICK : Verdict.Mark.SIGNED,
+                        verdict(file).mark(),
+                        kind + " " + kinds);
                 passes("has the true answer", file);
             }
         }

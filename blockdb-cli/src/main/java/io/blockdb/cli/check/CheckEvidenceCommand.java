@@ -129,7 +129,7 @@ public final class CheckEvidenceCommand extends RecordsCommand {
         Verdict verdict = Verdict.of(evidence, covered);
         verdict.unproved().forEach(out()::alsoUnproved);
         out().claims(verdict.claimsJson());
-        if (!evidence.revisions().isEmpty() || format != OutputFormat.TABLE) {
+        if (!evidence.revisionsOfAnswer().isEmpty() || format != OutputFormat.TABLE) {
             try (Rows table = Rows.of(format, session(), rows.columns())) {
                 rows.addTo(table);
             }
@@ -152,6 +152,7 @@ public final class CheckEvidenceCommand extends RecordsCommand {
         List<String> lines = new ArrayList<>(rows.details());
         lines.add(knownPage ? "Page:      that of a release of BlockDB" : "Page:      not checked");
         lines.addAll(compared);
+        lines.addAll(Disclosures.of(rows.evidence()));
         if (rows.evidence().unlinked()) {
             lines.add(RetiredKeys.advice() + ".");
         }

@@ -55,7 +55,7 @@ public record EvidenceRows(Evidence evidence) {
         return answer != null && answer.question().kind() != EvidenceQuestion.Kind.FIND;
     }
 
-    /** Adds a row for each revision. An erasure follows the revision whose value it has erased. */
+    /** Adds a row for each revision of the records in the answer. An erasure follows the revision whose value it has erased. */
     void addTo(Rows rows) throws IOException {
         Map<String, String> names = new HashMap<>();
         evidence.parts().forEach(part -> names.putAll(part.names()));
@@ -65,7 +65,7 @@ public record EvidenceRows(Evidence evidence) {
             AnswerRow.of(answer)
                     .forEach(row -> kinds.put(row.entry(), row.kind().toString()));
         }
-        for (Evidence.Revision revision : evidence.revisions()) {
+        for (Evidence.Revision revision : evidence.revisionsOfAnswer()) {
             ProvedEntry entry = revision.entry();
             ProvedEntry erasure = revision.erasure();
             String without = erasure != null ? "erased" : "withheld";

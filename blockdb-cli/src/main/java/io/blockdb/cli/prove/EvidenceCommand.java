@@ -6,6 +6,7 @@ import io.blockdb.cli.backend.EmbeddedDatabase;
 import io.blockdb.cli.backend.PendingCount;
 import io.blockdb.cli.backend.ServerTexts;
 import io.blockdb.cli.backend.remote.RemoteDatabase;
+import io.blockdb.cli.check.Disclosures;
 import io.blockdb.cli.check.EvidenceRows;
 import io.blockdb.cli.check.QuestionOptions;
 import io.blockdb.cli.options.AtOption;
@@ -45,8 +46,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -65,7 +66,7 @@ import picocli.CommandLine.Parameters;
             "",
             "With a period or a filter, the file records the question and has only its answer. The question is",
             "'diff' with --from or --to, 'log' with --reference or --key-contains, and otherwise 'find'. The",
-            "output has the verdict that 'check' will give. For its proof, a question may add totals to the ledger.",
+            "output has the verdict that 'check' will give. For its proof, the command may add totals to the ledger.",
             "With only a KEY, a --prefix or a --table, the file has whole histories.",
             "",
             "The proofs of a proved table show the keys of some other records, and the command lists them.",
@@ -78,8 +79,8 @@ import picocli.CommandLine.Parameters;
             "  blockdb-cli evidence --table payments --prefix 2026-03/ --output march.html"
         })
 public final class EvidenceCommand extends BaseCommand {
-    private static final int REVEALED_LINES_MAX = 20;
-    private static final int REVEALED_PER_LINE = 10;
+    /** A file about the present gets a note if it ends this much earlier. */
+    private static final long LATE_MICROS = TimeUnit.HOURS.toMicros(1);
 
     @Parameters(index = "0", arity = "0..1", paramLabel = "KEY", description = "The key of one record.")
     private @Nullable String key;
@@ -163,12 +164,14 @@ public final class EvidenceCommand extends BaseCommand {
         // A period that begins now is empty, which needs no question.
         if (needsQuestion || (!onlyHistories && period.given() && !AsOf.NOW.equals(start))) {
             try {
-                return writeAnswer(filters.question(
-                        asked,
-                        start == null ? null : start.point(),
-                        period.given() ? period.end().point() : null,
-                        at == null ? null : AtOption.asOf(at).point(),
-                        Map.of("sum", sum, "group_by", groupBy)));
+                return writeAnswer(
+                        filters.question(
+                                asked,
+                                start == null ? null : start.point(),
+                                period.given() ? period.end().point() : null,
+                                at == null ? null : AtOption.asOf(at).point(),
+                                Map.of("sum", sum, "group_by", groupBy)),
+                        !withoutCompleteness);
             } catch (NoSuchMomentException e) {
                 throw new UsageException((at == null ? "--from or --to: " : "--at: ") + e.getMessage());
             } catch (CallException e) {
@@ -190,25 +193,32 @@ public final class EvidenceCommand extends BaseCommand {
         return writeHistories(asked, start);
     }
 
-    private int writeAnswer(EvidenceQuestion question) throws IOException {
+    /** @param complete whether to ask for the proof that nothing is missing */
+    private int writeAnswer(EvidenceQuestion question, boolean complete) throws IOException {
         DatabaseProvider source = database();
         byte[] bytes = source.signing(db -> {
             if (db instanceof RemoteDatabase server) {
                 // Only the server can tell a missing table from a missing role.
                 return PendingCount.repeat(() -> fetch(
                         server,
-                        withBreaks -> ProofCalls.evidence(
-                                question.table(), parameters(question), !withoutCompleteness, withBreaks)));
+                        withBreaks ->
+                                ProofCalls.evidence(question.table(), parameters(question), complete, withBreaks)));
             }
             UnknownTable.refuse(db, question.table());
             return PendingCount.repeat(() -> embedded(db)
-                    .evidence(
-                            Objects.requireNonNull(source.directory()),
-                            question,
-                            !withoutCompleteness,
-                            format == null));
+                    .evidence(Objects.requireNonNull(source.directory()), question, complete, format == null));
         });
         Evidence evidence = checked(bytes, question.wholeTable(), question);
+        int others = evidence.revealedRecords().size();
+        if (others > 0) {
+            String found = "the server's file has " + CountFormat.format(others, "record") + " outside the answer";
+            if (!complete) {
+                throw new IOException(found + ", so nothing was written: upgrade all servers, and ask again");
+            }
+            // A server of release 0.5.0 adds them only for the proof.
+            messages().warning(found + ", so it is made again without the proof of completeness: upgrade all servers");
+            return writeAnswer(question, false);
+        }
         if (!allowEmpty
                 && AnswerRow.of(Objects.requireNonNull(evidence.answer())).isEmpty()) {
             messages()
@@ -301,6 +311,12 @@ public final class EvidenceCommand extends BaseCommand {
             messages()
                     .warning(
                             "the server has sent an older format, which does not tell of breaks: upgrade all servers, and ask again while all shards are available");
+        } else if (format == null && endsLongAgo(evidence)) {
+            out().flush();
+            messages()
+                    .note(
+                            "the file ends long before the present: the ledger has been idle since, or no totals could be written."
+                                    + " For a later date, an admin runs 'checkpoint --roots' on the live database, with this table proved. Then ask again");
         }
     }
 
@@ -329,20 +345,21 @@ public final class EvidenceCommand extends BaseCommand {
     }
 
     private void printRevealed(List<RevealedKey> keys) throws IOException {
-        if (keys.isEmpty()) {
-            out().line("  Reveals:   no key of another record");
-            return;
+        for (String line : Disclosures.ofKeys(keys)) {
+            out().line("  " + line);
         }
-        out().line("  Reveals:   " + CountFormat.format(keys.size(), "key") + " of other records, wholly or in part:");
-        // A large table reveals dozens for each record. They must not push the verdict off the screen.
-        int perLine = keys.size() > REVEALED_LINES_MAX ? REVEALED_PER_LINE : 1;
-        for (int first = 0; first < keys.size(); first += perLine) {
-            out().line(" ".repeat(15)
-                    + keys.subList(first, Math.min(keys.size(), first + perLine)).stream()
-                            .map(each -> Text.shown(each.key()) + (each.whole() ? "" : "…"))
-                            .collect(Collectors.joining("  ")));
+        if (!keys.isEmpty()) {
+            out().line("If the recipient must not see these keys, make the file again with --without-completeness.");
         }
-        out().line("If the recipient must not see these keys, make the file again with --without-completeness.");
+    }
+
+    /** Whether the question has no end, and the file ends long before it was made, as one from an old copy does. */
+    private static boolean endsLongAgo(Evidence evidence) {
+        Answer answer = evidence.answer();
+        return (answer == null || answer.question().to() == null)
+                && evidence.parts().stream()
+                        .anyMatch(part ->
+                                part.beginning().made() - part.coverage().reach() > LATE_MICROS);
     }
 
     private EvidenceSelection selection() {

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { cp, readFile, writeFile } from "node:fs/promises";
 import { test } from "node:test";
 import { pathToFileURL } from "node:url";
+import { gunzipSync } from "node:zlib";
 import { mustBeAccessible, tab } from "./browser.js";
 import { bin, cli, single, work } from "./servers.js";
 
@@ -69,7 +70,7 @@ test("check.html takes a file, keys and checkpoints from the disk, and makes no 
   assert.match(await verdict("honest", "closing", "growth"), /Not rewritten open .* agrees with your checkpoint/);
   assert.match(
     await verdict("honest", "closing", "growth", "live"),
-    /Not rewritten proved .* agrees with your checkpoint closing .* agrees with your checkpoint live /,
+    /Not rewritten proved .* lies \d+ blocks? beyond the file.* agrees with your checkpoint closing .* agrees with your checkpoint live /,
   );
   const notices = page.locator("#result .notice");
   assert.equal(await notices.count(), 0);
@@ -83,7 +84,7 @@ test("check.html takes a file, keys and checkpoints from the disk, and makes no 
   assert.match(await drop("other-keys"), /would replace your keys/);
   assert.match(await verdict("honest", "other-shard", "live"), /^Not valid: your checkpoint belongs to another ledger/);
   assert.match(await verdict("honest", "other-shard"), /^Not valid: your checkpoint belongs to another ledger/);
-  assert.match(await verdict("prepared"), /Not rewritten open .* may come from an old copy/);
+  assert.match(await verdict("prepared"), /Not rewritten open .* may come from an altered copy/);
   await writeFile(at("failed"), "");
   assert.match(await verdict("prepared", "failed"), /^This could not be checked: failed is empty/);
   assert.match(await verdict("prepared", "live"), /^Not valid: the file contradicts your checkpoint/);
@@ -97,4 +98,18 @@ test("check.html takes a file, keys and checkpoints from the disk, and makes no 
   const amounts = page.getByText(/^98,?765,?432\.19$/);
   assert.deepEqual(await amounts.evaluateAll((all) => all.map((one) => one.getClientRects().length)), [1, 1, 1]);
   assert.deepEqual([...requests], [address]);
+});
+
+test("check.html names the records that a file of 0.5.0 discloses, without their values", async (t) => {
+  const files = new URL("../../../blockdb-cli/src/test/resources/evidence-0.5.0/", import.meta.url);
+  await writeFile(at("released"), gunzipSync(await readFile(new URL("diff.html.gz", files))));
+  const page = await tab(t, await single);
+  await page.goto(pathToFileURL(`${bin}/../check.html`).href);
+  await page.fill("#key", await readFile(new URL("key.txt", files), "utf8"));
+  await page.setInputFiles("#receipt-file", at("released"));
+  assert.match(await page.locator(".outcome.valid").innerText(), /1 deleted \(filtered by kind 'deleted'\)/);
+  const shown = await page.locator("#result").innerText();
+  assert.match(shown, /discloses 1 record outside its answer.* 2 values in clear text.*\braised\b.*of-gone-2/s);
+  assert.doesNotMatch(shown, /of-raised|own page is unknown/);
+  await mustBeAccessible(page, "the disclosures");
 });

@@ -86,6 +86,17 @@ test("the evidence of late changes has the question, and only the rows and sums 
   assert.deepEqual(await page.locator("[aria-label=Totals] td:nth-child(2)").allInnerTexts(), totals);
 });
 
+test("the evidence of the tutorial's deleted invoice has no other invoice", async (t) => {
+  const server = await demo();
+  const page = await tab(t, server, server.token);
+  for (const list of ["changes", "activity"]) {
+    const { path, text } = await openEvidence(page, `${list}?table=invoices&from=2026-03-31&kind=deleted`);
+    const records = (await readFile(path, "utf8")).match(/(?<=^\{"record":")[^"]+/gm);
+    assert.deepEqual([...new Set(records)], ["cobalt/2026-03/INV-2184"]);
+    assert.match(text, /1 deleted \(filtered by kind 'deleted'\) .* Complete signed only deletions: \d+ of \d+ writes/);
+  }
+});
+
 test("no evidence of the previous list is offered while a search loads", async (t) => {
   const server = await single;
   const page = await tab(t, server, server.token);

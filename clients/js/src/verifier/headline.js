@@ -6,14 +6,18 @@ import { rowsOf, storiesOf } from "./rows.js";
 /**
  * @typedef {import("./evidence.js").Part} Part
  * @typedef {import("./question.js").Question["to"] | undefined} Moment
+ * @typedef {import("./filter-text.js").FilterText} FilterText
  * @typedef {ReturnType<typeof datesOf>} Dates
  */
 
 /** @param {number} micros since the Unix epoch */
 export const date = (micros) => new Date(Math.floor(micros / 1000)).toISOString().slice(0, 16).replace("T", " ");
 
+/** @type {(noun: string) => string} */
+export const plural = (noun) => `${noun.replace(/y$/, "ie")}s`;
+
 /** @type {(number: number, noun: string) => string} It has no separators, so that all checkers print the same. */
-export const count = (number, noun) => `${number} ${number === 1 ? noun : `${noun.replace(/y$/, "ie")}s`}`;
+export const count = (number, noun) => `${number} ${number === 1 ? noun : plural(noun)}`;
 
 /** @param {Moment} moment */
 const timeAlone = (moment) => (moment?.heights ? undefined : moment?.time);
@@ -49,8 +53,8 @@ export function datesOf(parts) {
   };
 }
 
-/** @param {Part[]} parts */
-function resultOf(parts) {
+/** @type {(parts: Part[], filters: FilterText) => string} */
+function resultOf(parts, { emptyResult }) {
   const [{ question }] = parts;
   if (!question || question.kind === "find") {
     const records = count(storiesOf(parts).length, "record");
@@ -58,7 +62,7 @@ function resultOf(parts) {
   }
   const rows = rowsOf(parts, question);
   const numbers = KINDS.map((kind) => rows.filter((row) => row.kind === kind).length);
-  return KINDS.flatMap((kind, i) => (numbers[i] > 0 ? `${numbers[i]} ${kind}` : [])).join(", ") || "no change";
+  return KINDS.flatMap((kind, i) => (numbers[i] > 0 ? `${numbers[i]} ${kind}` : [])).join(", ") || emptyResult;
 }
 
 /** @type {(part: Part, dates: Dates) => string} */
@@ -68,10 +72,9 @@ function periodOf({ question }, { from, until }) {
     : `${question?.from ? "from" : "from its initial load at"} ${date(from)} until ${date(until)}`;
 }
 
-/** @type {(parts: Part[], dates: Dates) => string} The headline without its mark. */
-export function subjectOf(parts, dates) {
-  const [{ table, question, key, oneKey }] = parts;
-  const filters = question?.filters.map(([name]) => name) ?? (key.length === 0 ? [] : [oneKey ? "key" : "prefix"]);
+/** @type {(parts: Part[], dates: Dates, filters: FilterText) => string} The headline without its mark. */
+export function subjectOf(parts, dates, filters) {
+  const [{ table }] = parts;
   const period = isBefore(dates.from, dates.until) ? "" : `, ${periodOf(parts[0], dates)} UTC`;
-  return `${table}${period}: ${resultOf(parts)}${filters.length > 0 ? ` (filtered by ${filters.join(", ")})` : ""}`;
+  return `${table}${period}: ${resultOf(parts, filters)}${filters.inHeadline}`;
 }

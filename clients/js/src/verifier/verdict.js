@@ -1,6 +1,7 @@
 // Decides the four claims of a valid evidence file, as docs/verdict.md specifies. Every display prints the result of verdictOf,
 // and adds no judgement of its own. A claim is open until evidence establishes it.
 
+import { filterTextOf } from "./filter-text.js";
 import { count, date, datesOf, subjectOf } from "./headline.js";
 import { CAUSES, SOURCES } from "./recording.js";
 import { isWithheld } from "./rows.js";
@@ -41,10 +42,10 @@ const MARKS = { tick: "✓", signed: "Signed:", old: "Valid, but its format does
 /** The best word that a claim with each reason can have, and the text. */
 const REASONS = {
   receipts: ["proved", "%s"],
-  writes: ["proved", "every write up to block %s"],
-  corrections: ["proved", "every write to an existing record up to block %s"],
+  writes: ["proved", "every %swrite up to block %s"],
+  corrections: ["proved", "every %swrite to an existing record up to block %s"],
   erasures: ["proved", "erasures and expiries are signed"],
-  checkpoint: ["proved", "your checkpoint or witness covers block %s"],
+  checkpoint: ["proved", "your checkpoint or witness covers block %s%s"],
   counted: ["signed", "%s of %s, as counted by %s"],
   sealed: ["signed", "the server has chosen the records"],
   unbroken: ["signed", "%swithout a break until %s"],
@@ -69,7 +70,7 @@ const REASONS = {
   "late-root": ["open", "no checkpoint can vouch for this file's proofs: ask for a new file"],
   "no-checkpoint": [
     "open",
-    "give a checkpoint of block %s or later, from an anchor or the live database: the file may come from an old copy",
+    "give a checkpoint of block %s or later, from an anchor or the live database: the file may come from an altered copy",
   ],
 };
 
@@ -112,14 +113,19 @@ function genuine(parts, { unlinked }) {
   );
 }
 
-/** @type {(parts: Part[], keys: KeyFindings, dates: Dates) => Claim} */
-function complete(parts, { unlinked, retired, stolen }, { endsEarly, reach }) {
+/** @type {(parts: Part[]) => string} The last block of each ledger that the claim Complete covers. */
+const lastBlocks = (parts) => parts.map(({ coverage }) => coverage.end - 1).join(".");
+
+/** @type {(parts: Part[], keys: KeyFindings, dates: Dates, namesKinds: boolean) => Claim} */
+function complete(parts, { unlinked, retired, stolen }, { endsEarly, reach }, namesKinds) {
   /** @type {Finding} */
   const early = endsEarly && ["early", date(reach)];
   if (parts.every((part) => part.complete)) {
     const proved = parts.every(({ coverage }) => coverage.proves === "writes") ? "writes" : "corrections";
-    const cut = parts.map(({ coverage }) => coverage.end - 1).join(".");
-    return claimOf([[proved, cut], !stolen && ["erasures"]], [early, unlinked]);
+    return claimOf(
+      [[proved, namesKinds ? "such " : "", lastBlocks(parts)], !stolen && ["erasures"]],
+      [early, unlinked],
+    );
   }
   const [{ question }] = parts;
   const signers = Math.min(...parts.map(({ answer }) => answer?.count?.signed ?? 0));
@@ -146,15 +152,29 @@ function recorded([{ recording }], { retired, stolen }, dates) {
     : claimOf([], [retired, ["break", spans.join(", and ")], stolen]);
 }
 
+/**
+ * How far the reader's checkpoints lie beyond the answer. An unaltered old copy agrees with every later checkpoint, so this must be
+ * said. It is not measured from the file's own checkpoint, which may be new although the answer ends long before.
+ *
+ * @type {(parts: Part[], covered: number[]) => string}
+ */
+function distance(parts, covered) {
+  const blocks = parts.reduce((sum, { coverage }, i) => sum + covered[i] - coverage.end, 0);
+  return blocks === 0
+    ? ""
+    : `, and lies ${count(blocks, "block")} beyond the file, which says nothing about writes after block ${lastBlocks(parts)}`;
+}
+
 /** @type {(parts: Part[], covered: number[]) => Claim} */
 function notRewritten(parts, covered) {
   const needed = parts.map(({ coverage }) => coverage.needed);
-  if (needed.every((height, i) => height < covered[i])) {
-    return claimOf([["checkpoint", needed.join(".")]], []);
-  }
   // The reader's checkpoint is compared with that of the part, and so says nothing about a later root.
-  const isLate = needed.some((height, i) => height >= parts[i].head.size);
-  return claimOf([], [isLate ? ["late-root"] : ["no-checkpoint", needed.join(".")]]);
+  if (needed.some((height, i) => height >= parts[i].head.size)) {
+    return claimOf([], [["late-root"]]);
+  }
+  return needed.every((height, i) => height < covered[i])
+    ? claimOf([["checkpoint", needed.join("."), distance(parts, covered)]], [])
+    : claimOf([], [["no-checkpoint", needed.join(".")]]);
 }
 
 /** @param {EvidenceVerdict["claims"]} claims The fourth depends on what the reader brings, so it is no part of the mark. */
@@ -169,19 +189,26 @@ function markOf({ genuine, complete, recorded }) {
 /**
  * @param {Part[]} parts checked, and found to belong together
  * @param {boolean} unlinked whether they need a retired key, and no consistency proof leads to its end
- * @param {number[]} covered how many blocks of each part agree with a checkpoint of the reader
+ * @param {number[]} covered for each part, the size of the reader's largest checkpoint, which belongs to its history
  * @returns {EvidenceVerdict}
  */
 export function verdictOf(parts, unlinked, covered) {
-  const [keys, dates] = [keyFindings(parts, unlinked), datesOf(parts)];
+  const [keys, dates, filters] = [keyFindings(parts, unlinked), datesOf(parts), filterTextOf(parts[0])];
+  const completeness = complete(parts, keys, dates, filters.namesKinds);
   const claims = {
     genuine: genuine(parts, keys),
-    complete: complete(parts, keys, dates),
+    complete: { ...completeness, text: filters.inClaim + completeness.text },
     recorded: recorded(parts, keys, dates),
     not_rewritten: notRewritten(parts, covered),
   };
   const mark = markOf(claims);
-  return { mark, headline: `${MARKS[mark]} ${subjectOf(parts, dates)}`, from: dates.from, until: dates.until, claims };
+  return {
+    mark,
+    headline: `${MARKS[mark]} ${subjectOf(parts, dates, filters)}`,
+    from: dates.from,
+    until: dates.until,
+    claims,
+  };
 }
 
 /**

@@ -189,7 +189,7 @@ final class EvidenceQuestionTest {
     private void allFourClaims(String from) throws IOException {
         evidence(0, from + " --format 3");
         assertSays("Recorded must be signed, but is open", check(1, "--require recorded"));
-        evidence(0, from + " --kind changed");
+        evidence(0, from + " --kind changed,deleted");
         assertSays("--require takes", check(2, "--require all"));
         StringBuilder options = new StringBuilder("-o json --require genuine,complete,recorded,not-rewritten");
         List<String> ledgers = Pattern.compile("/([0-9a-f]{32})\\+")
@@ -217,7 +217,9 @@ final class EvidenceQuestionTest {
 
     private void misspeltFiltersClearNobody(String from) throws IOException {
         assertSays("totl: unknown", evidence(0, from + " --sum totl"));
-        assertSays("no change \\(filtered by author", evidence(0, from + " --allow-empty --author /nobody"));
+        assertSays(
+                "no matching change \\(filtered by author '/nobody'",
+                evidence(0, from + " --allow-empty --author /nobody"));
         assertSays("give the day before", evidence(2, "--allow-empty --from 2025-03-31 --to 2025-03-31"));
         assertSays("begins in the future", run(1, "log --from 2200-01-01"));
         String hint = "has the field totl \\(did you mean total";
@@ -305,6 +307,27 @@ final class EvidenceQuestionTest {
             }
         }
         return rows.stream().sorted().toList();
+    }
+
+    @Test
+    void aQuietTableReachesTheNewestBlockExceptInABackup() throws IOException {
+        AtomicReference<Instant> clock = new AtomicReference<>(Instant.parse("2025-03-30T10:00:30Z"));
+        try (BlockDb db = BlockDb.open(temp.resolve("db"), Options.defaults().withClock(clock::get))) {
+            db.put(PAY, new byte[1], new byte[1]);
+            db.provedTables().set(PAY, true, "");
+            db.provedTables().build(PAY, (done, total) -> {});
+            clock.set(Instant.parse("2025-09-30T10:00:30Z"));
+            db.put(new byte[1], new byte[1]);
+        }
+        run(0, "backup ./copy --copy --with-keys");
+        assertSays("✓ pay, until 2025-09-30 .*ends long before the present.*'checkpoint --roots'", evidence(0, ""));
+        assertSays("has the true answer", run(0, "verify --evidence ./e.html"));
+        run(0, "checkpoint --roots");
+        CliHarness.Result advised = evidence(0, "");
+        assertSays("✓ pay, until (?!2025)", advised);
+        assertFalse(advised.err().contains("ends long before"), advised::err);
+        where = "-d ./copy";
+        assertSays("✓ pay, until 2025-03-30 .*no totals could be written", evidence(0, ""));
     }
 
     @Test

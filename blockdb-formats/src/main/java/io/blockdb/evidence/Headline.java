@@ -36,7 +36,11 @@ final class Headline {
 
     /** A number with its noun. It has no separators, so that all checkers print the same. */
     static String count(long number, String noun) {
-        return number + " " + (number == 1 ? noun : noun.replaceFirst("y$", "ie") + "s");
+        return number + " " + (number == 1 ? noun : plural(noun));
+    }
+
+    static String plural(String noun) {
+        return noun.replaceFirst("y$", "ie") + "s";
     }
 
     private boolean isSearch() {
@@ -101,10 +105,9 @@ final class Headline {
                 : listed.breaks();
     }
 
-    String text() throws IOException {
-        List<String> filters = filters();
-        return evidence.selection().table() + (isBeforeStart(until()) ? "" : ", " + dates() + " UTC") + ": " + result()
-                + (filters.isEmpty() ? "" : " (filtered by " + String.join(", ", filters) + ")");
+    String text(FilterText filters) throws IOException {
+        return evidence.selection().table() + (isBeforeStart(until()) ? "" : ", " + dates() + " UTC") + ": "
+                + result(filters) + filters.inHeadline();
     }
 
     private String dates() {
@@ -116,7 +119,7 @@ final class Headline {
         return (asked ? "from " : "from its initial load at ") + date(from) + " until " + date(until());
     }
 
-    private String result() throws IOException {
+    private String result(FilterText filters) throws IOException {
         if (answer == null) {
             List<Evidence.Revision> revisions = evidence.revisions();
             return count(revisions.size(), "entry") + " of "
@@ -128,20 +131,10 @@ final class Headline {
         }
         DiffTotals totals = AnswerRow.totals(rows, "");
         return rows.isEmpty()
-                ? "no change"
+                ? filters.emptyResult()
                 : Stream.of(RecordChange.Kind.values())
                         .filter(kind -> totals.count(kind) > 0)
                         .map(kind -> totals.count(kind) + " " + kind)
                         .collect(Collectors.joining(", "));
-    }
-
-    private List<String> filters() {
-        if (answer != null) {
-            return answer.question().filters().stream()
-                    .map(EvidenceQuestion.Filter::name)
-                    .toList();
-        }
-        EvidenceSelection keys = evidence.selection();
-        return keys.key().length == 0 ? List.of() : List.of(keys.oneKey() ? "key" : "prefix");
     }
 }

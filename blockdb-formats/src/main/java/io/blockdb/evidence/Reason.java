@@ -6,10 +6,10 @@ import java.util.Locale;
 /** Why a claim has its word. Every checker has this list, which docs/verdict.md specifies. */
 public enum Reason {
     RECEIPTS(Word.PROVED, "%s"),
-    WRITES(Word.PROVED, "every write up to block %s"),
-    CORRECTIONS(Word.PROVED, "every write to an existing record up to block %s"),
+    WRITES(Word.PROVED, "every %swrite up to block %s"),
+    CORRECTIONS(Word.PROVED, "every %swrite to an existing record up to block %s"),
     ERASURES(Word.PROVED, "erasures and expiries are signed"),
-    CHECKPOINT(Word.PROVED, "your checkpoint or witness covers block %s"),
+    CHECKPOINT(Word.PROVED, "your checkpoint or witness covers block %s%s"),
     COUNTED(Word.SIGNED, "%s of %s, as counted by %s"),
     SEALED(Word.SIGNED, "the server has chosen the records"),
     UNBROKEN(Word.SIGNED, "%swithout a break until %s"),
@@ -31,7 +31,7 @@ public enum Reason {
     LATE_ROOT(Word.OPEN, "no checkpoint can vouch for this file's proofs: ask for a new file"),
     NO_CHECKPOINT(
             Word.OPEN,
-            "give a checkpoint of block %s or later, from an anchor or the live database: the file may come from an old copy");
+            "give a checkpoint of block %s or later, from an anchor or the live database: the file may come from an altered copy");
 
     private final Word word;
     private final String text;

@@ -41,6 +41,7 @@ public final class Verdict {
 
     private final Evidence evidence;
     private final Headline dates;
+    private final FilterText filters;
     private final String subject;
     private final Map<Claim, Finding> findings = new EnumMap<>(Claim.class);
 
@@ -99,7 +100,8 @@ public final class Verdict {
     private Verdict(Evidence evidence, Map<LedgerId, Long> covered) throws IOException {
         this.evidence = evidence;
         this.dates = new Headline(evidence);
-        this.subject = dates.text();
+        this.filters = new FilterText(evidence);
+        this.subject = dates.text(filters);
         findings.put(Claim.GENUINE, genuine());
         findings.put(Claim.COMPLETE, complete());
         findings.put(Claim.RECORDED, recorded());
@@ -135,7 +137,8 @@ public final class Verdict {
         if (evidence.complete()) {
             boolean all =
                     evidence.parts().stream().allMatch(part -> part.coverage().proves() == Coverage.Proves.WRITES);
-            finding.establish(all ? Reason.WRITES : Reason.CORRECTIONS, cut(coverage -> coverage.end() - 1));
+            finding.establish(
+                    all ? Reason.WRITES : Reason.CORRECTIONS, filters.namesKinds() ? "such " : "", lastBlocks());
             if (sealers(KeyEnd::stolen).isEmpty()) {
                 finding.establish(Reason.ERASURES);
             }
@@ -206,15 +209,37 @@ public final class Verdict {
 
     private Finding notRewritten(Map<LedgerId, Long> covered) {
         Finding finding = new Finding();
+        ToLongFunction<Checkpoint> kept =
+                head -> covered.getOrDefault(head.origin().ledgerId(), 0L);
         if (!allNeedLessThan(Checkpoint::treeSize)) {
             // The reader's checkpoint was compared with that of the part, and so says nothing about a later root.
             finding.limit(Reason.LATE_ROOT);
-        } else if (allNeedLessThan(head -> covered.getOrDefault(head.origin().ledgerId(), 0L))) {
-            finding.establish(Reason.CHECKPOINT, cut(Coverage::needed));
+        } else if (allNeedLessThan(kept)) {
+            finding.establish(Reason.CHECKPOINT, cut(Coverage::needed), distance(kept));
         } else {
             finding.limit(Reason.NO_CHECKPOINT, cut(Coverage::needed));
         }
         return finding;
+    }
+
+    /**
+     * How far the reader's checkpoints lie beyond the answer. An unaltered old copy agrees with every later checkpoint, so this
+     * must be said. It is not measured from the file's own checkpoint, which may be new although the answer ends long before.
+     */
+    private String distance(ToLongFunction<Checkpoint> kept) {
+        long blocks = evidence.parts().stream()
+                .mapToLong(part -> kept.applyAsLong(part.beginning().head())
+                        - part.coverage().end())
+                .sum();
+        return blocks == 0
+                ? ""
+                : ", and lies " + count(blocks, "block")
+                        + " beyond the file, which says nothing about writes after block " + lastBlocks();
+    }
+
+    /** The last block of each ledger that the claim Complete covers. */
+    private Cut lastBlocks() {
+        return cut(coverage -> coverage.end() - 1);
     }
 
     private boolean allNeedLessThan(ToLongFunction<Checkpoint> blocks) {
@@ -264,7 +289,8 @@ public final class Verdict {
     }
 
     private String text(Claim claim) {
-        return String.join("; ", finding(claim).shown().values());
+        return (claim == Claim.COMPLETE ? filters.inClaim() : "")
+                + String.join("; ", finding(claim).shown().values());
     }
 
     public Mark mark() {

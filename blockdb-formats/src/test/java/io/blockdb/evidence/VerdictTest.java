@@ -2,288 +2,33 @@ package io.blockdb.evidence;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertNotEquals;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.TableName;
 import io.blockdb.db.BlockDb;
-import io.blockdb.db.LedgerKey;
 import io.blockdb.db.Options;
-import io.blockdb.db.TablePolicy;
 import io.blockdb.db.signing.KeyFiles;
 import io.blockdb.evidence.EvidenceQuestion.Kind;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.CheckpointVerifier.KeyEnd;
-import io.blockdb.proof.ConsistencyProof;
 import io.blockdb.proof.GrowthProof;
-import io.blockdb.proof.ProofException;
-import io.blockdb.proof.ShardLayout;
 import io.blockdb.proof.StateConfirmation;
 import io.blockdb.proof.StateProof;
 import io.blockdb.proof.StateQuestion;
 import io.blockdb.proof.VerifierKey;
-import io.blockdb.proof.keys.KeyList;
 import io.blockdb.service.Cut;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.service.Recording;
-import io.blockdb.testing.Program;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.time.Instant;
-import java.util.ArrayList;
-import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
-import java.util.regex.Matcher;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
-/** Honest and forged files, and the reasons of their claims. JavaScript must give each the same verdict, word for word. */
+/** Honest and forged files, the reasons of their claims, and their dates. */
 @Tag("gate")
-class VerdictTest {
-    private static final TableName PAY = TableName.of("pay");
-    private static final Recording DIRECT = new Recording(Recording.Source.DIRECT, 0, 0, List.of());
-    private static final String TICK = "TICK [receipts] [writes, erasures] [unbroken] [no-checkpoint]";
-    private static final String CORRECTED = TICK.replace("writes", "corrections");
-    private static final String COUNTED = "SIGNED [receipts] [counted, no-totals] [unbroken] [no-checkpoint]";
-    private static final String FILTERED = COUNTED.replace("no-totals", "filtered");
-
-    @TempDir
-    private Path temp;
-
-    private volatile Instant now = Instant.parse("2026-03-31T12:00:00Z");
-    private final List<ConsistencyProof> proofs = new ArrayList<>();
-    private Checkpoint kept;
-    private Recording recording = DIRECT;
-    private EvidenceRights rights = EvidenceRights.EVERYTHING;
-    private boolean admin = true;
-    private KeyEnd keyEnd;
-    private BlockDb db;
-    private ReadPoint closing;
-    private EvidenceSelection records = new EvidenceSelection(PAY, true, "a".getBytes(UTF_8));
-    private List<BlockDb> shards = List.of();
-    private final List<BlockDb> others = new ArrayList<>();
-
-    /** The ledgers whose keys the reader has. Empty for only {@link #db}. */
-    private final List<BlockDb> trusted = new ArrayList<>();
-
-    @BeforeEach
-    void closeTheBooks() throws IOException {
-        db = open("db");
-        db.createTable(PAY, TablePolicy.VERSIONED, true);
-        put("a", "120");
-        put("b", "75");
-        db.provedTables().set(PAY, true, "");
-        db.provedTables().build(PAY, (done, total) -> {});
-        closing = later();
-    }
-
-    private BlockDb open(String name) throws IOException {
-        return BlockDb.open(
-                temp.resolve(name),
-                Options.defaults()
-                        .withClock(() -> now)
-                        .withCheckpointIntervalMillis(0)
-                        .withRootPauseMillis(0));
-    }
-
-    /** Goes on with a new database of two shards, and with the first of them as {@link #db}. */
-    private void openShards(String name) throws IOException {
-        List<BlockDb> both = List.of(open(name + 0), open(name + 1));
-        others.add(db);
-        shards = both;
-        others.addAll(both);
-        db = both.get(0);
-        ShardLayout layout = new ShardLayout(
-                1, List.of(db.keys().get(0).key(), both.get(1).keys().get(0).key()));
-        for (BlockDb shard : both) {
-            shard.shard().declare(layout);
-            shard.createTable(PAY, TablePolicy.VERSIONED, true);
-            shard.provedTables().set(PAY, true, "");
-            shard.provedTables().build(PAY, (done, total) -> {});
-        }
-        trusted.addAll(both);
-        closing = later();
-    }
-
-    /** The file that has a part of each shard. */
-    private String ofAllShards(Callable<String> part) throws Exception {
-        StringBuilder data = new StringBuilder();
-        for (BlockDb shard : shards) {
-            db = shard;
-            data.append(part.call());
-        }
-        return data.toString();
-    }
-
-    @AfterEach
-    void close() throws IOException {
-        db.close();
-        for (BlockDb other : others) {
-            other.close();
-        }
-    }
-
-    /** Lets two hours pass, and returns the time between them. */
-    private ReadPoint later() {
-        now = now.plusSeconds(7200);
-        return ReadPoint.NOW.time(now.minusSeconds(3600).toEpochMilli() * 1000);
-    }
-
-    private void put(String key, String value) throws IOException {
-        db.put(PAY, key.getBytes(UTF_8), value.getBytes(UTF_8));
-    }
-
-    private AnswerWriter writer(Kind kind, ReadPoint to, Map<String, String> filters, int bytesMax) throws IOException {
-        EvidenceQuestion question = EvidenceQuestion.of(PAY, kind, kind == Kind.FIND ? null : closing, to, filters);
-        long made = db.snapshot().timeMicros();
-        AnswerRequest request = new AnswerRequest(
-                question, List.of(), made, made, made, EvidencePage.current().hash(), rights, true);
-        return new AnswerWriter(() -> db, EvidenceWriter.Cosigners.NONE, request, bytesMax);
-    }
-
-    private String written(AnswerWriter writer) throws IOException {
-        return new String(writer.write(db::checkpoint, List.of(), recording, admin), UTF_8);
-    }
-
-    private String answer(Kind kind, Map<String, String> filters) throws IOException {
-        return written(writer(kind, ReadPoint.NOW, filters, 1 << 20));
-    }
-
-    private String changes(ReadPoint to) throws IOException {
-        return written(writer(Kind.DIFF, to, Map.of(), 1 << 20));
-    }
-
-    private EvidenceWriter histories() throws IOException {
-        return new EvidenceWriter(() -> db, EvidenceWriter.Cosigners.NONE, records, rights, 1 << 20);
-    }
-
-    private String history() throws IOException {
-        return new String(
-                histories()
-                        .write(
-                                db::checkpoint,
-                                List.of(),
-                                EvidencePage.current().hash(),
-                                db.snapshot().timeMicros(),
-                                true,
-                                recording,
-                                admin),
-                UTF_8);
-    }
-
-    /** What the owner of the key can do: replace a pattern, and seal the lines again. */
-    private String forged(String data, String pattern, String replacement) throws Exception {
-        String honest = data.substring(0, data.indexOf("{\"seal\""));
-        String lines = honest.replaceAll(pattern, Matcher.quoteReplacement(replacement));
-        assertNotEquals(honest, lines);
-        EvidenceLineBuffer all = new EvidenceLineBuffer(1 << 20);
-        lines.lines().forEach(all::add);
-        Checkpoint head = EvidencePartChecker.beginning(data.lines().findFirst().orElseThrow())
-                .head();
-        String seal = db.seal(head, all.hash()).note();
-        all.add(json -> json.writeStringField("seal", seal));
-        return new String(all.bytes(), UTF_8);
-    }
-
-    private String without(String data, String fields) throws Exception {
-        return forged(data, "(?m)^\\{\"(" + fields + ")\":.*\n", "");
-    }
-
-    private static String line(String data, String field) {
-        return data.lines()
-                .filter(line -> line.startsWith("{\"" + field + "\":"))
-                .findFirst()
-                .orElseThrow();
-    }
-
-    private String keyList() throws IOException {
-        StringBuilder list = new StringBuilder("blockdb key list 1\n");
-        for (BlockDb ledger : trusted.isEmpty() ? List.of(db) : trusted) {
-            list.append(keysOf(ledger));
-        }
-        return list.toString();
-    }
-
-    private String keysOf(BlockDb ledger) throws IOException {
-        StringBuilder keys =
-                new StringBuilder("ledger " + ledger.keys().get(0).key().origin() + "\n");
-        for (LedgerKey key : ledger.keys()) {
-            keys.append("key owner ").append(key.key());
-            if (keyEnd != null && key.key().equals(db.keys().get(0).key())) {
-                keys.append(" until " + keyEnd.size() + " "
-                        + Base64.getEncoder().encodeToString(keyEnd.root().toBytes())
-                        + (keyEnd.stolen() ? " stolen" : ""));
-            }
-            keys.append('\n');
-        }
-        return keys.toString();
-    }
-
-    private Verdict inJava(String data) throws Exception {
-        Evidence evidence = EvidenceChecker.check(
-                data,
-                KeyList.parse(keyList()).keyring(1),
-                (signed, end) -> proofs.stream().anyMatch(proof -> proof.proves(signed.root(), end.root())));
-        return Verdict.of(
-                evidence, kept == null ? Map.of() : Map.of(kept.origin().ledgerId(), kept.treeSize()));
-    }
-
-    private String saved(String text) throws IOException {
-        return Files.writeString(Files.createTempFile(temp, "", ""), text).toString();
-    }
-
-    private String inJavaScript(String data) throws Exception {
-        List<String> command = new ArrayList<>(List.of(
-                Program.NODE.require(), "../blockdb-server/src/test/js/verdicts.mjs", saved(keyList()), "1", "--json"));
-        for (ConsistencyProof proof : proofs) {
-            command.addAll(List.of("--with", saved(new GrowthProof(proof, null).toJson())));
-        }
-        if (kept != null) {
-            command.addAll(List.of("--with", saved(kept.note())));
-        }
-        command.add(saved(new String(EvidencePage.current().around(List.of(data.getBytes(UTF_8))), UTF_8)));
-        return new String(
-                        new ProcessBuilder(command)
-                                .redirectErrorStream(true)
-                                .start()
-                                .getInputStream()
-                                .readAllBytes(),
-                        UTF_8)
-                .strip();
-    }
-
-    private Verdict expect(String name, String data, String expected) throws Exception {
-        Verdict verdict = inJava(data);
-        assertEquals(
-                expected,
-                verdict.mark()
-                        + Stream.of(Claim.values())
-                                .map(claim -> " " + verdict.reasons(claim))
-                                .collect(Collectors.joining()),
-                name);
-        assertEquals("0 " + verdict.toJson(), inJavaScript(data), name);
-        return verdict;
-    }
-
-    private void refused(String name, String data, String reason) throws Exception {
-        String found =
-                assertThrows(ProofException.class, () -> inJava(data), name).reason();
-        assertTrue(found.contains(reason), found);
-        assertEquals("1", inJavaScript(data), name);
-    }
-
+class VerdictTest extends VerdictFixture {
     @Test
     void theOrdinaryCasesGetTheTick() throws Exception {
         expect("no-change", changes(ReadPoint.NOW), TICK);
@@ -294,7 +39,7 @@ class VerdictTest {
                 "✓ pay, from 2026-03-31 13:00 until 2026-03-31 15:00 UTC: 1 changed",
                 expect("past-period", changes(end), TICK).headline());
         assertEquals(
-                "✓ pay, until 2026-03-31 16:00 UTC: 2 entries of 1 record (filtered by key)",
+                "✓ pay, until 2026-03-31 16:00 UTC: 2 entries of 1 record (filtered by key 'a')",
                 expect("history", history(), TICK).headline());
     }
 
@@ -370,39 +115,74 @@ class VerdictTest {
                 + new GrowthProof(db.consistency(head.treeSize(), head.treeSize()), null).toJson();
     }
 
-    @ParameterizedTest
-    @EnumSource(names = {"DIFF", "LOG"})
-    void correctionsAreProvedWithoutTheNewRecords(Kind kind) throws Exception {
-        put("new", "a secret");
-        put("a", "1200");
-        db.delete(PAY, "b".getBytes(UTF_8));
-        Map<String, String> changed = Map.of("kind", "changed");
-        String honest = answer(kind, changed);
-        assertFalse(honest.contains("secret"));
-        assertTrue(
-                expect(kind + "-corrections", honest, CORRECTED).headline().endsWith(": 1 changed (filtered by kind)"));
-        String small = written(writer(kind, ReadPoint.NOW, changed, honest.length() - 2000));
-        expect(kind + "-corrections-too-large", small, FILTERED);
-        refused(kind + "-unknown-kind", forged(honest, "\"changed\"", "\"moved\""), "moved");
-        expect(kind + "-corrections-as-added", forged(honest, "\"changed\"", "\"added,changed\""), FILTERED);
-        if (kind == Kind.LOG) {
-            refused("row-unlisted", forged(honest, "\"listed\":\\[\\d+", "\"listed\":["), "the listed writes");
-        }
+    /** Writes to another table, and returns the last time before that block. */
+    private long writeElsewhere() throws IOException {
+        db.put(TableName.DEFAULT, ("after " + db.snapshot().height()).getBytes(UTF_8), new byte[1]);
+        return db.block(db.snapshot().height()).timestamp() - 1;
+    }
+
+    /** Returns the end of a history that must add no block to the ledger. */
+    private long endWithoutNewTotals(String name) throws Exception {
+        long height = db.snapshot().height();
+        long until = expect(name, history(), TICK).until();
+        assertEquals(height, db.snapshot().height(), name);
+        return until;
     }
 
     @Test
-    void otherFiltersAreSigned() throws Exception {
-        put("a", "1200");
-        expect(
-                "filter-added",
-                forged(answer(Kind.DIFF, Map.of("kind", "changed")), "\"kind\":\"changed\"", "\"author\":\"/ann\""),
-                FILTERED);
-        String changed = answer(Kind.DIFF, Map.of("kind", "changed"));
-        expect("only-erasures", forged(changed, "\"changed\"", "\"expired,erased\""), FILTERED);
-        refused("no-kind", forged(changed, "\"changed\"", "\",\""), "the data was changed");
-        expect("find", answer(Kind.FIND, Map.of()), FILTERED.replace("counted", "sealed"));
-        rights = new EvidenceRights(false, true, "");
-        expect("withheld", changes(ReadPoint.NOW), TICK.replace("TICK [receipts]", "OPEN [withheld]"));
+    void aQuietTableReachesTheNewestBlockAndNotTheClock() throws Exception {
+        assertTrue(endWithoutNewTotals("idle-ledger") < closing.micros());
+        writeElsewhere();
+        later();
+        long newest = writeElsewhere();
+        later();
+        assertEquals(newest, expect("one-record", history(), TICK).until());
+        later();
+        records = new EvidenceSelection(PAY, false, new byte[0]);
+        assertEquals(newest, endWithoutNewTotals("whole-table"));
+
+        assertTrue(db.provedTables().recordTotals(PAY));
+        long closed = db.block(db.snapshot().height()).timestamp() - 1;
+        later();
+        assertEquals(closed, endWithoutNewTotals("after-a-closing"));
+    }
+
+    @Test
+    void aReaderRaisesNoLevelForAQuietTableAndSharesRecentTotals() throws Exception {
+        long first = writeElsewhere();
+        admin = false;
+        assertTrue(endWithoutNewTotals("level-too-low") < closing.micros());
+        admin = true;
+        assertEquals(first, expect("admin", history(), TICK).until());
+        admin = false;
+        now = now.plusSeconds(30);
+        writeElsewhere();
+        assertEquals(first, endWithoutNewTotals("recent-totals"));
+        later();
+        assertEquals(writeElsewhere(), expect("reader", history(), TICK).until());
+    }
+
+    @Test
+    void theVerdictSaysHowFarACheckpointLiesBeyondTheFile() throws Exception {
+        long last = db.snapshot().height();
+        String old = changes(ReadPoint.NOW);
+        long size = db.checkpoint().treeSize();
+        while (db.snapshot().height() < last + 20) {
+            writeElsewhere();
+        }
+        kept = db.checkpoint();
+        link(size, kept.treeSize());
+        assertEquals(
+                "  Not rewritten  proved  your checkpoint or witness covers block " + (size - 1)
+                        + ", and lies 20 blocks beyond the file, which says nothing about writes after block " + last,
+                expect("old-file", old, TICK.replace("no-checkpoint", "checkpoint"))
+                        .lines()
+                        .get(3));
+        String fresh = answer(Kind.DIFF, Map.of("prefix", "YQ=="));
+        assertTrue(expect("fresh-file", fresh, FILTERED.replace("no-checkpoint", "checkpoint"))
+                .lines()
+                .get(3)
+                .endsWith("covers block " + (last + 20)));
     }
 
     @Test
@@ -560,7 +340,7 @@ class VerdictTest {
                         EvidencePage.current().hash(),
                         db.snapshot().timeMicros(),
                         true);
-        byte[] third = writer(Kind.DIFF, ReadPoint.NOW, Map.of(), 1 << 20).write(db::checkpoint, List.of());
+        byte[] third = writer(Kind.DIFF, ReadPoint.NOW, Map.of()).write(db::checkpoint, List.of());
         expect("version-3", new String(third, UTF_8), "OLD [receipts] [writes, erasures] [old-format] [no-checkpoint]");
         kept = beforeTheRoot;
         expect("version-1", new String(first, UTF_8), "OLD [receipts] [writes, erasures] [old-format] [late-root]");

@@ -273,7 +273,7 @@ final class SealedAnswerTest {
                 Printed checked = check(file(edit.name(), edit.change().apply(lines)), 1);
                 assertFalse(checked.err().contains("internal error"), () -> edit.name() + checked.err());
                 assertTrue(
-                        checked.err().contains("every write up to")
+                        checked.err().matches("(?s).*every (such )?write up to.*")
                                 ? truth.equals(entries(checked))
                                 : truth.containsAll(entries(checked)),
                         edit::name);

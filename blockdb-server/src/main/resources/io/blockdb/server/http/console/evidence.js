@@ -71,7 +71,7 @@ const TONES = /** @type {const} */ ({ tick: "good", signed: "info", old: "info",
 
 /**
  * The browser offers a file only if it passes the check with the client's keys and checkpoints. The user first sees its verdict,
- * and the keys of other records that it shows.
+ * and the keys of other records that it shows. The client returns no file in which it has found entries of other records.
  *
  * @param {Page} page
  * @param {Selection} selection
@@ -96,7 +96,7 @@ async function offer(page, selection) {
   page.dialog(
     "The file will get this verdict",
     html`${notice(mark === "tick" && !pinned ? "info" : TONES[mark], html`<strong>${stored(headline.replace(/^✓ /, ""), 2000)}</strong>`)}
-      ${facts(CLAIMS.map(([id, name]) => [name, html`<strong>${claims[id].word}</strong><p>${claims[id].text}</p>`]))}
+      ${facts(CLAIMS.map(([id, name]) => [name, html`<strong>${claims[id].word}</strong><p>${stored(claims[id].text, 2000)}</p>`]))}
       ${pinned ? nothing : html`<p class="soft">This check has used the server’s key, because you have pinned none.</p>`}
       ${reveals ? revealed : nothing}
       <p class="row">

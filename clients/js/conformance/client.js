@@ -123,6 +123,7 @@ function connect({ url, token, keys, checkpoints, question }) {
     token,
     keys: keys.join("\n"),
     proved: question.proved,
+    fastGet: question.proved, // It accepts answers with and without a tail, so the lies reach both checks.
     checkpoints: {
       load: async (ledger) => notes.get(ledger),
       replace: async (ledger, expected, next) => notes.get(ledger) === expected && Boolean(notes.set(ledger, next)),

@@ -43,12 +43,15 @@ export class BlockDb {
    */
   constructor(address, options = {}) {
     this.#http = new Http([address].flat(), checked("BlockDb", options));
+    if (options.fastGet && !options.proved) {
+      throw new TypeError("fastGet changes only proved gets: add proved: true, or leave it out");
+    }
     // Keys that are undefined by mistake must not switch the verification off.
     const trust =
       "keys" in options || options.proved || options.threshold || options.checkpoints
         ? new Trust(this.#http, options)
         : undefined;
-    this.#proved = trust && options.proved ? new ProvedReads(trust) : undefined;
+    this.#proved = trust && options.proved ? new ProvedReads(trust, options.fastGet) : undefined;
     this.#reads = new Reads(this.#http, trust, !this.#proved);
     this.#writes = new Writes(this.#http, trust, this.#proved);
   }

@@ -59,6 +59,7 @@ const CALLS = {
     ...{ fetch: callback, ...attempts, maxAnswerBytes: limit },
     ...{ keys: ofType("a string or an array", "string", "object"), threshold: whole(1), checkpoints: object },
     proved: flag,
+    fastGet: flag,
   },
   put: { ...batch, ...put },
   delete: { ...batch, ...deletion },

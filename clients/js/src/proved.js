@@ -48,12 +48,16 @@ export class ProvedReads {
    * @type {Map<string, {begun: number, blocks: number, renewed?: boolean}>}
    */
   #presents = new Map();
-  /** @type {Map<string, ProvedTail>} */
-  #tails = new Map();
+  /** @type {Map<string, ProvedTail> | undefined} Undefined if every get waits for a root. */
+  #tails;
 
-  /** @param {Trust} trust */
-  constructor(trust) {
+  /**
+   * @param {Trust} trust
+   * @param {boolean} [fastGet] whether a get accepts a tail
+   */
+  constructor(trust, fastGet) {
     this.#trust = trust;
+    this.#tails = fastGet ? new Map() : undefined;
   }
 
   /**

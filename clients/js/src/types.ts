@@ -9,6 +9,11 @@ export interface Options extends HttpOptions, TrustOptions {
    * It needs `keys`, and tables that are proved.
    */
   proved?: boolean;
+  /**
+   * With `proved`: a `get` does not wait for the table's next root. The client proves the same, but the entry's `proof` may be a
+   * receipt, or a page about an earlier state. So it does not show others that the entry is the newest.
+   */
+  fastGet?: boolean;
 }
 
 export interface HttpOptions {
@@ -71,8 +76,8 @@ export interface Proof {
   /** The receipt as JSON. Anybody can check it with the public key. */
   receipt?: string;
   /**
-   * In the mode `proved`, instead of a receipt: the page of the proof of state that has the entry, as JSON. An entry that is newer
-   * than the table's root has a receipt. `stateProof` always gives a page.
+   * In the mode `proved`, instead of a receipt: the page of the proof of state that has the entry, as JSON. With `fastGet`, it
+   * is the page of the table's last root, and a newer entry has a receipt. `stateProof` always gives a page.
    */
   state?: string;
   /** How many of your signers have signed it. */

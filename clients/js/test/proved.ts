@@ -39,7 +39,7 @@ describe("proved reads", { timeout: 240_000, concurrency: true }, () => {
 
     const entry = await db.get("a", { table });
     assert.deepEqual([entry?.text(), entry?.sequence, entry?.height], ["2", sequence, height]);
-    assert.match(String((await db.get("a", { table, at: height }))?.proof?.state), /^\{"state":1/);
+    assert.match(String(entry?.proof?.state), /^\{"state":1/);
     assert.equal((await db.get("a", { table, at }))?.text(), "1");
     assert.equal((await db.get(long, { table }))?.keyText(), long);
     for (const absent of ["ab", "c", `${long}x`]) {
@@ -57,6 +57,32 @@ describe("proved reads", { timeout: 240_000, concurrency: true }, () => {
     const signers = await parseSigners(keysIn(keys));
     assert.equal((await checkState(proof, question, signers, 1)).flatMap((page) => page.revisions).length, 2);
     await assert.rejects(checkState(proof, { ...question, key: Buffer.from("b") }, signers, 1));
+  });
+
+  test("a get has a proof of the present, unless the client asks for fast gets", async (t) => {
+    const { url, keys } = await single;
+    assert.throws(() => new BlockDb(url, { keys, fastGet: true }), /add proved: true/);
+    const front = await Front.start(t, url);
+    const db = new BlockDb(front.url, { keys, proved: true });
+    const table = "kept proofs";
+    await fill(db, table, "ab");
+    await db.get("a", { table });
+    const atLeast = (await db.put("a", "2", { table })).height + 1;
+    const asksForTail = () => front.asked.some(({ path }) => path.includes("_tail="));
+    const signers = await parseSigners(keysIn(keys));
+    for (const maxAge of [undefined, 3_600_000]) {
+      for (const key of ["a", "b"].map((text) => Buffer.from(text))) {
+        const entry = await db.get(key, { table, maxAge });
+        const [page] = await checkState(String(entry?.proof?.state), { table, kind: "key", key, atLeast }, signers, 1);
+        assert.equal(page.revisions[0].sequence, entry?.sequence);
+      }
+    }
+    assert.equal(asksForTail(), false);
+
+    const fast = new BlockDb(front.url, { keys, proved: true, fastGet: true });
+    await fast.put("a", "3", { table });
+    assert.equal((await fast.get("a", { table }))?.text(), "3");
+    assert.equal(asksForTail(), true);
   });
 
   test("a demand for a proof is never ignored", async () => {

@@ -105,6 +105,7 @@ def connect(task: Json, directory: Path) -> blockdb.Client:
         keys="\n".join(task["keys"]),
         checkpoint_file=directory / "seen",
         proved=task["question"]["proved"],
+        fast_get=task["question"]["proved"],  # It accepts answers with and without a tail, so lies reach both checks.
         token=task.get("token"),
         timeout=120,
         retry_for=0,

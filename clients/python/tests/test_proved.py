@@ -166,6 +166,28 @@ def test_the_single_file_checks_a_real_proof(proved: Client, filled: Filled, key
     assert b"3 bytes: 'new'" in subprocess.check_output([*command, "--table", filled.table, "--get", "a"], input=page)
 
 
+def test_a_get_has_a_proof_of_the_present_unless_it_is_fast(proved: Client, proxy: Proxy, keys: str, name: str) -> None:
+    proved.create_table(name, policy="versioned", proved=True)
+    proved.batch(Put(key, "1", table=name) for key in "ab")
+    proved.get("a", table=name)
+    blocks = proved.put("a", "2", table=name).height + 1
+    for age in (None, timedelta(hours=1)):
+        for key in (b"a", b"b"):
+            entry = found(proved.get(key, table=name, max_age=age))
+            question = _verifier.Question(name, "key", key, None, [], [blocks])
+            answer = _verifier.StateAnswer(question, keyring_of([keys.split()], 1))
+            assert [each.sequence for each in answer.add(_verifier.StatePage(str(entry.receipt)))] == [entry.sequence]
+            answer.finish()
+    assert not proxy.seen("_tail=")
+
+    with Client(proxy.url, keys=keys, proved=True, fast_get=True) as fast:
+        fast.put("a", "3", table=name)
+        assert found(fast.get("a", table=name)).text == "3"
+    assert proxy.seen("_tail=")
+    with pytest.raises(ValueError, match="add proved=True"):
+        Client(proxy.url, keys=keys, fast_get=True)
+
+
 def test_nothing_falls_back(proved: Client, proxy: Proxy, filled: Filled, table: str) -> None:
     proved.put("a", "{}", table=table)
     assert proved.set_proved(table).proved

@@ -65,6 +65,8 @@ class Client(Administration):
         threshold: How many signers must have signed a checkpoint.
         checkpoint_file: Keeps the newest trusted checkpoint across restarts. Otherwise it is kept in memory.
         proved: Demands a proof of state for every read.
+        fast_get: With `proved`, a `get` does not wait for the table's next root. The client proves the same, but
+            `Entry.receipt` may be a receipt, or a page about an earlier state.
         token: An API token, or a function that returns the current one before each attempt.
         auth: The name and the password of a principal.
         tls: The trusted authorities and the client's own certificate. The default trusts those of the system.
@@ -81,6 +83,7 @@ class Client(Administration):
         threshold: int = 1,
         checkpoint_file: str | os.PathLike[str] | None = None,
         proved: bool = False,
+        fast_get: bool = False,
         token: str | Callable[[], str] | None = None,
         auth: tuple[str, str] | None = None,
         tls: ssl.SSLContext | None = None,
@@ -95,6 +98,8 @@ class Client(Administration):
             raise ValueError("timeout and connect_timeout must be positive, and retry_for must not be negative")
         if keys is None and (threshold != 1 or checkpoint_file is not None or proved):
             raise ValueError("threshold, checkpoint_file and proved need the ledger's public keys: pass keys=")
+        if fast_get and not proved:
+            raise ValueError("fast_get changes only proved gets: add proved=True, or leave it out")
         if token is not None and auth is not None:
             raise ValueError("pass token or auth, not both")
         if tls and not all(server.secure for server in servers):
@@ -110,7 +115,7 @@ class Client(Administration):
         self._transport = Transport(servers, Pool(tls, connect_timeout), authorization, timeout, retry_for)
         store = MemoryStore() if checkpoint_file is None else FileStore(checkpoint_file)
         self._trust = None if keys is None else Trust(self._transport, read_signers(keys), threshold, store)
-        self._proved = ProvedReads(self._required_trust()) if proved else None
+        self._proved = ProvedReads(self._required_trust(), fast_get) if proved else None
         self._plain = PlainReads(self._transport)
         self._writer = Writer(self._transport, self._trust, self._proved)
 

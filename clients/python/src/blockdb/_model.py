@@ -92,8 +92,8 @@ class Entry:
     receipt: str | None = field(default=None, repr=False)
     """The proof in JSON, which anybody with the public key can check. None if the entry was not verified.
 
-    After a proved read it is the page of the proof of state that has this entry. It is a receipt if a late
-    transaction adds the entry, or if the entry is newer than the table's root. A get with `at` waits for that root.
+    After a proved read it is the page of the proof of state that has this entry, unless a late transaction adds it.
+    With `fast_get`, a get has the page of the table's last root, or a receipt if the entry is newer than that.
     """
 
     @property

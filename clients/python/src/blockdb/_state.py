@@ -36,8 +36,9 @@ class _Present:
 class ProvedReads:
     """Each answer about the present has the client's own writes, and all blocks of its remembered checkpoints."""
 
-    def __init__(self, trust: Trust) -> None:
+    def __init__(self, trust: Trust, fast_get: bool = False) -> None:
         self._trust = trust
+        self._fast_get = fast_get  # Whether a get accepts a tail, instead of waiting for a root.
         self._lock = threading.Lock()
         self._transactions: set[str] = set()  # Their blocks in other shards are not known yet.
         self._presents: dict[tuple[str, str], _Present] = {}  # By table and ledger.
@@ -73,7 +74,7 @@ class ProvedReads:
         """With `at_least`, any state of so many blocks will do."""
         question = _question(table, "key", key)
         question.at_least = [at_least] if at_least else []
-        found = list(self._read(prover, question, asked, "key", {"at_least": at_least}, takes_tail=True))
+        found = list(self._read(prover, question, asked, "key", {"at_least": at_least}, takes_tail=self._fast_get))
         if found and found[0].state == "withheld":
             raise without_value(found[0])
         return found[0] if found else None

@@ -231,6 +231,7 @@ public final class DiskFileSystem implements FileSystem {
         }
         Windows.retrying(
                 () -> Files.move(from, to, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING));
+        JdkMappedFile.fileDeleted();
         if (Windows.IS_HOST && !isDirectory(to)) {
             try (WritableFile renamed = openForWriting(to)) {
                 renamed.sync();

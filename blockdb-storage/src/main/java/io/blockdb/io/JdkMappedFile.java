@@ -19,10 +19,10 @@ import org.jspecify.annotations.Nullable;
 final class JdkMappedFile implements MappedFile {
     private static final int PART_BITS = 30;
 
-    /** Whether the JDK has mapped a file in this process. */
-    private static volatile boolean used;
+    /** Whether a map was closed since {@link #collectDeleted} last collected. Otherwise a collection would unmap nothing. */
+    private static volatile boolean anyClosed;
 
-    /** Whether a file that may still be mapped was deleted. */
+    /** Whether a file that may still be mapped was deleted or replaced. */
     private static final AtomicBoolean DELETED = new AtomicBoolean();
 
     private final Path file;
@@ -64,7 +64,6 @@ final class JdkMappedFile implements MappedFile {
     }
 
     private static JdkMappedFile mapUninterrupted(Path file, long size, int partBits) throws IOException {
-        used = true;
         long partSize = 1L << partBits;
         MappedByteBuffer[] parts = new MappedByteBuffer[Math.toIntExact((size + partSize - 1) >>> partBits)];
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
@@ -157,20 +156,25 @@ final class JdkMappedFile implements MappedFile {
     @Override
     public void close() {
         parts = null;
+        anyClosed = true;
+        // A collection may have come between the deletion and this close. A file that is gone has the length 0, and
+        // the replacement of a segment is always shorter.
+        if (file.toFile().length() < size) {
+            fileDeleted();
+        }
     }
 
-    /** Records that a file was deleted. */
+    /** Records that a file was deleted, or that a rename may have replaced one. */
     static void fileDeleted() {
-        if (used) {
-            DELETED.setRelease(true);
-        }
+        DELETED.setRelease(true);
     }
 
     /** Starts a garbage collection if deleted files may still be mapped. Returns whether it did. */
     static boolean collectDeleted() {
-        if (!DELETED.compareAndSet(true, false)) {
+        if (!anyClosed || !DELETED.compareAndSet(true, false)) {
             return false;
         }
+        anyClosed = false;
         System.gc();
         return true;
     }

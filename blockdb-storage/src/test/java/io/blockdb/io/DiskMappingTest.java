@@ -82,6 +82,32 @@ final class DiskMappingTest {
     }
 
     @Test
+    void wantingSpaceUnmapsReplacedFiles() throws IOException {
+        assumeTrue(Files.exists(MAPS), "only Linux lists the mapped files");
+        files.map(Files.write(directory.resolve("other"), new byte[10])).close();
+        files.usableSpace(directory, Long.MAX_VALUE); // Forgets the deletions of other tests.
+        Path file = Files.write(directory.resolve("replaced-after-close"), new byte[100_000]);
+        files.map(file).close();
+        files.rename(Files.write(directory.resolve("packed"), new byte[10]), file);
+        files.usableSpace(directory, Long.MAX_VALUE);
+        assertFalse(Files.readString(MAPS).contains("replaced-after-close"));
+    }
+
+    @Test
+    void aReplacedFileIsUnmappedOnlyAfterItsLastReader() throws IOException {
+        assumeTrue(Files.exists(MAPS), "only Linux lists the mapped files");
+        Path file = Files.write(directory.resolve("replaced-while-read"), new byte[100_000]);
+        try (MappedFile map = files.map(file)) {
+            files.rename(Files.write(directory.resolve("packed"), new byte[10]), file);
+            files.map(file).close();
+            files.usableSpace(directory, Long.MAX_VALUE);
+            assertEquals(0, map.getByte(99_999));
+        }
+        files.usableSpace(directory, Long.MAX_VALUE);
+        assertFalse(Files.readString(MAPS).contains("replaced-while-read"));
+    }
+
+    @Test
     void closingUnmaps() throws IOException {
         assumeTrue(FileMapper.isChronicle(), "the JDK unmaps when it likes");
         assumeTrue(Files.isReadable(MAPS), "the system lists mappings");

@@ -317,6 +317,11 @@ public final class SegmentPacker {
     }
 
     private void checkRoom(long bytes) throws IOException {
+        if (state.writableBytes() >= bytes + ROOM_MIN) {
+            return;
+        }
+        // Maps may still hold the room of the segments that were packed before.
+        long unused = fileSystem.usableSpace(directory, fileSystem.usableSpace(directory) + bytes + ROOM_MIN);
         if (state.writableBytes() < bytes + ROOM_MIN) {
             throw new GivenUp(Result.NO_ROOM);
         }

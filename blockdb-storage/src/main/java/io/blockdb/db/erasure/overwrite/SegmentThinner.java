@@ -128,7 +128,8 @@ public final class SegmentThinner {
             return 0;
         }
         // This may use a part of the reserve, because it is the way out of a full disk.
-        if (fileSystem.usableSpace(path) < size - gain + options.diskReserve() / 2) {
+        long needed = size - gain + options.diskReserve() / 2;
+        if (fileSystem.usableSpace(path, needed) < needed) {
             return NO_ROOM;
         }
         owner.seal(number);

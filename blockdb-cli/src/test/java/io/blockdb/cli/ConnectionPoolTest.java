@@ -3,11 +3,24 @@ package io.blockdb.cli;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.blockdb.client.Key;
+import io.blockdb.records.Ledger;
+import io.blockdb.records.Outbox;
+import io.blockdb.records.Relay;
+import io.blockdb.records.Writes;
+import io.blockdb.testing.Await;
 import io.blockdb.testing.Cable;
 import io.blockdb.testing.Ports;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.sql.Connection;
+import java.sql.DriverManager;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
+import javax.sql.DataSource;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -134,5 +147,58 @@ class ConnectionPoolTest extends FollowFixture {
             assertEquals(before, pool.state());
             postgres.await("NOT EXISTS (SELECT FROM pg_locks WHERE locktype = 'advisory')");
         }
+    }
+
+    /** The application gets the pool's only session after each transaction of the outbox. A column's default tells the level of those. */
+    @ParameterizedTest
+    @ValueSource(strings = {"never", "always"})
+    void anOutboxSetsTheIsolationOnlyForItsOwnTransactions(String autosave) throws Exception {
+        try (PgBouncerProcess pool = new PgBouncerProcess(postgres, temp, TRANSACTIONS);
+                Connection application = DriverManager.getConnection(jdbcUrl(pool));
+                Ledger ledger = Ledger.open(temp.resolve("relayed"))) {
+            PostgresProcess.query(application, "SET default_transaction_isolation = 'serializable'");
+            String before = pool.state();
+            Set<String> states = ConcurrentHashMap.newKeySet();
+            Outbox outbox = Outbox.of(
+                    afterEachCommit(jdbcUrl(pool) + "&autosave=" + autosave, () -> states.add(pool.state())), ledger);
+            outbox.createTables();
+            query("ALTER TABLE blockdb_outbox_target ADD level text DEFAULT current_setting('transaction_isolation')");
+            ledger.createTable("notes");
+            application.setAutoCommit(false);
+            outbox.add(
+                    application,
+                    new Writes()
+                            .put(ledger.<byte[]>records("notes", bytes -> bytes, bytes -> bytes), "a", new byte[1]));
+            application.commit();
+            try (Relay relay = outbox.startRelay()) {
+                Await.await(relay::status, status -> status.relayed() > 0);
+            }
+            assertEquals(Set.of(before), states);
+            assertEquals("read committed", query("SELECT level FROM blockdb_outbox_target"));
+        } finally {
+            query("DROP TABLE IF EXISTS blockdb_outbox, blockdb_outbox_target");
+        }
+    }
+
+    private static String jdbcUrl(PgBouncerProcess pool) {
+        return "jdbc:postgresql://127.0.0.1:" + pool.port() + "/postgres?user=ann&prepareThreshold=0";
+    }
+
+    private static DataSource afterEachCommit(String url, Callable<?> step) {
+        return proxy(DataSource.class, (source, getConnection, none) -> {
+            Connection real = DriverManager.getConnection(url);
+            return proxy(Connection.class, (connection, method, arguments) -> {
+                Object result = method.invoke(real, arguments);
+                if (method.getName().equals("commit")) {
+                    step.call();
+                }
+                return result;
+            });
+        });
+    }
+
+    private static <T> T proxy(Class<T> type, InvocationHandler handler) {
+        return type.cast(
+                Proxy.newProxyInstance(ConnectionPoolTest.class.getClassLoader(), new Class<?>[] {type}, handler));
     }
 }

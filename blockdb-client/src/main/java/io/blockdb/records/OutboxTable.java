@@ -48,7 +48,12 @@ record OutboxTable(DataSource source) {
      * @param moves how often relays have deleted rows
      * @param ids of all rows ever deleted, the one with the newest marker in each shard. A shard that loses its end loses that first
      */
-    record LastMove(long moves, List<String> ids) {}
+    record LastMove(long moves, List<String> ids) {
+        /** Whether an operator has removed the ids, to accept that the ledger has lost rows. */
+        boolean acceptsLoss() {
+            return moves > 0 && ids.isEmpty();
+        }
+    }
 
     /**
      * @param more whether further rows may be waiting
@@ -249,30 +254,61 @@ record OutboxTable(DataSource source) {
 
     private <T> T transact(String what, Work<T> work) {
         try (Connection connection = source.getConnection();
-                Borrowed borrowed =
-                        new Borrowed(connection, connection.getAutoCommit(), connection.getTransactionIsolation())) {
-            return borrowed.transact(work);
+                Borrowed borrowed = new Borrowed(connection)) {
+            borrowed.begin();
+            T result = work.with(connection);
+            connection.commit();
+            return result;
         } catch (SQLException e) {
             throw failure(what, e);
         }
     }
 
     /** A borrowed connection and its original settings. They are restored at the end, because not every pool resets them. */
-    private record Borrowed(Connection connection, boolean autoCommit, int isolation) implements AutoCloseable {
-        <T> T transact(Work<T> work) throws SQLException {
+    private static final class Borrowed implements AutoCloseable {
+        private final Connection connection;
+        private final boolean autoCommit;
+
+        /** The level of the session, if {@link #begin} has changed it. */
+        private @Nullable Integer isolation;
+
+        Borrowed(Connection connection) throws SQLException {
+            this.connection = connection;
+            this.autoCommit = connection.getAutoCommit();
+        }
+
+        /** Begins a transaction with READ COMMITTED. */
+        void begin() throws SQLException {
+            if (connection.getMetaData().getDatabaseProductName().equals("PostgreSQL")) {
+                beginWithoutSessionState();
+                return;
+            }
+            int found = connection.getTransactionIsolation();
             connection.setAutoCommit(false);
-            if (isolation != Connection.TRANSACTION_READ_COMMITTED) {
+            if (found != Connection.TRANSACTION_READ_COMMITTED) {
+                isolation = found;
                 connection.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
             }
-            T result = work.with(connection);
-            connection.commit();
-            return result;
+        }
+
+        /**
+         * JDBC sets the level of the whole session, which a pooler such as PgBouncer lends to another client after each transaction.
+         * SET TRANSACTION would not do either: PostgreSQL refuses it after the savepoint that the driver's autosave can send first.
+         */
+        private void beginWithoutSessionState() throws SQLException {
+            connection.setAutoCommit(true);
+            try (Statement statement = connection.createStatement()) {
+                statement.execute("START TRANSACTION ISOLATION LEVEL READ COMMITTED");
+            }
+            connection.setAutoCommit(false);
         }
 
         @Override
         public void close() throws SQLException {
-            connection.rollback();
-            if (isolation != Connection.TRANSACTION_READ_COMMITTED) {
+            if (!connection.getAutoCommit()) {
+                connection.rollback();
+            }
+            if (isolation != null) {
                 connection.setTransactionIsolation(isolation);
             }
             connection.setAutoCommit(autoCommit);

@@ -9,6 +9,7 @@ import io.blockdb.db.TablePolicy;
 import io.blockdb.proof.Receipt;
 import io.blockdb.records.LedgerException.Reason;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -42,6 +43,12 @@ interface Backend {
     int writeSome(List<SourceTransaction> batches);
 
     Optional<Found> find(Key key);
+
+    /** The values of the highest keys that begin with a prefix, the highest first. They are not verified. */
+    Map<Key, Found> last(Key prefix, int limit);
+
+    /** The number of shards; 1 for a single ledger. */
+    int shards();
 
     Revisions history(Key key, int size, @Nullable String cursor);
 

@@ -6,7 +6,9 @@ import io.blockdb.client.Key;
 import io.blockdb.client.Table;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.ConflictException;
+import io.blockdb.db.Cursor;
 import io.blockdb.db.HistoryPage;
+import io.blockdb.db.KeyRange;
 import io.blockdb.db.Options;
 import io.blockdb.db.Revision;
 import io.blockdb.db.TableInfo;
@@ -18,7 +20,9 @@ import io.blockdb.service.ErrorCode;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
@@ -79,6 +83,26 @@ record EmbeddedBackend(BlockDb db) implements Backend {
     public Optional<Found> find(Key key) {
         return call(() -> Optional.ofNullable(db.find(tableOf(key), key.bytes())))
                 .map(found -> new Found(found.value()));
+    }
+
+    @Override
+    public Map<Key, Found> last(Key prefix, int limit) {
+        return call(() -> {
+            Map<Key, Found> found = new LinkedHashMap<>();
+            try (Cursor cursor = db.snapshot().cursor(tableOf(prefix), KeyRange.prefix(prefix.bytes()))) {
+                for (boolean more = cursor.last(); more && found.size() < limit; more = cursor.previous()) {
+                    found.put(
+                            new Key(prefix.table(), cursor.key()),
+                            new Found(cursor.revision().value()));
+                }
+            }
+            return found;
+        });
+    }
+
+    @Override
+    public int shards() {
+        return 1;
     }
 
     @Override

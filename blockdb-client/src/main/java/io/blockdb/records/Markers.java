@@ -122,7 +122,8 @@ record Markers(Backend ledger) {
         writeOnce(possible, marker, value, transaction.author());
     }
 
-    private void writeOnce(List<Write> writes, Key marker, byte[] value, Author author) {
+    /** Writes a batch that ends with a marker, unless the ledger has that marker. */
+    void writeOnce(List<Write> writes, Key marker, byte[] value, Author author) {
         try {
             ledger.write(withMarker(writes, marker, value), author);
         } catch (LedgerException failure) {
@@ -170,14 +171,23 @@ record Markers(Backend ledger) {
     List<String> requireKept(List<String> ids) {
         List<String> newest = ids.isEmpty() ? ids : sync(ids);
         if (newest.isEmpty() && !ids.isEmpty()) {
-            throw new LedgerException(
-                    Reason.REFUSED,
-                    "the ledger has lost transactions that were relayed to it, probably in a restore, and the outbox no longer"
-                            + " has them. Restore a newer backup. If there is none, add the present values of your records again,"
-                            + " and accept the gap in their history with: UPDATE blockdb_outbox_target SET last_ids = NULL",
-                    null);
+            throw loss();
         }
         return newest;
+    }
+
+    /** Whether the ledger lacks one of these markers. */
+    boolean lacksAny(List<String> ids) {
+        return !ids.isEmpty() && sync(ids).isEmpty();
+    }
+
+    static LedgerException loss() {
+        return new LedgerException(
+                Reason.REFUSED,
+                "the ledger has lost transactions that were relayed to it, probably in a restore, and the outbox no longer"
+                        + " has them. Restore a newer backup. If there is none, add the present values of your records again,"
+                        + " and accept the gap in their history with: UPDATE blockdb_outbox_target SET last_ids = NULL",
+                null);
     }
 
     private List<String> sync(List<String> ids) {

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Moves the rows of an {@link Outbox} to its ledger, in the background. After a failure it tries again, until it is closed. It never
  * drops or skips a row: one that the ledger refuses holds up those behind it. It also waits while the ledger lacks rows that
- * were relayed, as after a restore. Each new problem is logged through {@link System.Logger}, and shows in the {@link #status}.
+ * were relayed, as after a restore, and records that loss in the ledger. Each new problem is logged through {@link System.Logger}, and shows in the {@link #status}.
  *
  * <p>Threading: any thread.
  */

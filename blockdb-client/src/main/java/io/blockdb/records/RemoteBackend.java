@@ -12,6 +12,7 @@ import io.blockdb.client.Page;
 import io.blockdb.client.ProvedReceipt;
 import io.blockdb.client.RefusedException;
 import io.blockdb.client.Revision;
+import io.blockdb.client.Scan;
 import io.blockdb.client.StaleCheckpointException;
 import io.blockdb.client.Table;
 import io.blockdb.client.UnprovedException;
@@ -29,6 +30,7 @@ import io.blockdb.service.Cut;
 import io.blockdb.service.ErrorCode;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -138,6 +140,25 @@ final class RemoteBackend implements Backend {
             }
             return Optional.of(new Found(null));
         }
+    }
+
+    @Override
+    public Map<Key, Found> last(Key prefix, int limit) {
+        Scan scan = Scan.of(prefix.table()).prefix(prefix.bytes()).reversed().pageSize(limit);
+        return call(() -> {
+            Map<Key, Found> found = new LinkedHashMap<>();
+            for (var rows = client.scan(scan).iterator(); found.size() < limit && rows.hasNext(); ) {
+                var row = rows.next();
+                found.put(row.key(), new Found(row.value()));
+            }
+            return found;
+        });
+    }
+
+    @Override
+    public int shards() {
+        Cut now = call(() -> client.call(EntryCalls.tables(null, false))).cut();
+        return now == null ? 1 : now.heights().size();
     }
 
     @Override

@@ -89,11 +89,11 @@ final class RowMover {
         Instant began = Instant.now();
         OutboxTable.Rows rows = outbox.read();
         boolean progressIsDue = System.nanoTime() - nextProgressAt >= 0
-                && !(rows.oldest().isEmpty() && rows.before().ids().isEmpty());
+                && !(rows.oldest().isEmpty() && rows.before().moves() == 0);
         if (!rows.oldest().isEmpty()) {
             completeUntil = decode(rows.oldest().get(0)).transaction().time();
             requirePairing();
-            requireKept(rows.before().ids());
+            requireNoLoss(rows.before());
             List<Row> written = new ArrayList<>();
             try {
                 writeInGroups(rows.oldest(), written);
@@ -102,7 +102,7 @@ final class RowMover {
             }
         } else if (progressIsDue) {
             requirePairing();
-            requireKept(rows.before().ids());
+            requireNoLoss(rows.before());
         }
         if (!rows.more()) {
             completeUntil = began;
@@ -153,6 +153,11 @@ final class RowMover {
     }
 
     /** After a gap, the history would show the lost changes as those of the next user. */
+    private void requireNoLoss(LastMove before) {
+        resultOf(callers.submit(() -> new LossCheck(markers, sourceId(), before).run()));
+    }
+
+    /** If this fails, the next attempt finds out whether a row is lost that the outbox no longer has, and records that. */
     private List<String> requireKept(List<String> ids) {
         return resultOf(callers.submit(() -> markers.requireKept(ids)));
     }

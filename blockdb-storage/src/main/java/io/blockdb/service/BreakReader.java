@@ -49,6 +49,9 @@ public final class BreakReader {
     private final long start;
     private final long end;
 
+    /** Null until it is needed, because it asks every shard. */
+    private @Nullable List<Moment> present;
+
     /** The ledgers that a question is about. */
     public interface Ledgers {
         /** For each of them, its written and its waiting breaks. */
@@ -180,6 +183,7 @@ public final class BreakReader {
             }
         }
         List<String> sentences = sentencesOfLedgers();
+        noticedByRelays().forEach(span -> sentences.add(span.sentence()));
         events.values().forEach(tables -> sentences.add(sentence(tables)));
         return sentences;
     }
@@ -214,9 +218,35 @@ public final class BreakReader {
     }
 
     private Stream<Span> ofLedgers() throws IOException {
-        return ledgers.breaks().stream()
-                .flatMap(events -> spans(events).stream())
-                .filter(this::isInPeriod);
+        return Stream.concat(
+                ledgers.breaks().stream()
+                        .flatMap(events -> spans(events).stream())
+                        .filter(this::isInPeriod),
+                noticedByRelays());
+    }
+
+    /** These losses concern every table: the lost blocks may have had direct writes, or the record that a table is relayed. */
+    private Stream<Span> noticedByRelays() throws IOException {
+        return hasRelays() ? SourceRecords.losses(present()).stream().filter(this::isInPeriod) : Stream.empty();
+    }
+
+    private boolean hasRelays() throws IOException {
+        return first.snapshot()
+                        .newestSequence(
+                                SystemTables.TABLES,
+                                Bookkeeping.TABLE_OF_RELAY.toString().getBytes(UTF_8))
+                >= 0;
+    }
+
+    private ReadPoint now() {
+        return ReadPoint.NOW.consistency(to.consistency(), to.maxLagMillis());
+    }
+
+    private List<Moment> present() throws IOException {
+        if (present == null) {
+            present = ledgers.read(now());
+        }
+        return present;
     }
 
     private boolean isInPeriod(Span span) {
@@ -228,17 +258,11 @@ public final class BreakReader {
         // The name of a followed table begins with its schema.
         List<TableName> followers =
                 only == null || only.toString().contains(".") ? createdTables(POSITIONS.asMatchPredicate()) : List.of();
-        boolean relayed = first.snapshot()
-                        .newestSequence(
-                                SystemTables.TABLES,
-                                Bookkeeping.TABLE_OF_RELAY.toString().getBytes(UTF_8))
-                >= 0;
+        boolean relayed = hasRelays();
         if (followers.isEmpty() && !relayed) {
             return Map.of();
         }
-        ReadPoint now = ReadPoint.NOW.consistency(to.consistency(), to.maxLagMillis());
-        List<Moment> present = ledgers.read(now);
-        SourceRecords records = new SourceRecords(present, endsNow ? present : lastMoment(now), only);
+        SourceRecords records = new SourceRecords(present(), endsNow ? present() : lastMoment(now()), only);
         Map<String, List<Recording>> tables = new HashMap<>();
         BiConsumer<String, Recording> collect = (table, whole) ->
                 tables.computeIfAbsent(table, unused -> new ArrayList<>()).add(inPeriod(whole));

@@ -12,6 +12,9 @@ import io.blockdb.service.Recording.Kind;
 import io.blockdb.service.Recording.Source;
 import io.blockdb.service.Recording.Span;
 import java.io.IOException;
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -41,6 +44,9 @@ public final class SourceRecords {
 
     /** With a source's id, it begins the keys of the times that its relays have reached. */
     public static final String REACHED_PREFIX = "reached/";
+
+    /** It begins the keys by which a relay says that the ledger has lost blocks. */
+    public static final String LOSS_PREFIX = "lost/";
 
     /** After the key of a reached time, it says that the source has had no change since. */
     private static final String LAST_SUFFIX = "/last";
@@ -98,6 +104,47 @@ public final class SourceRecords {
             breaks.add(new Span(kind, number(fields, at + "/from"), number(fields, at + "/until"), noticed));
         }
         return breaks;
+    }
+
+    /** The time in a relay's record of a table or of a reached time; 0 if it has none. */
+    public static long decodeTime(byte @Nullable [] value) {
+        return number(fields(value), "/micros");
+    }
+
+    /** The value of a relay's record of a loss. People read and write it too, so it has the times as text. */
+    public static byte[] encodeLoss(Instant from, Instant until) {
+        return SystemTables.json(json -> {
+            json.writeStringField("from", from.toString());
+            json.writeStringField("until", until.toString());
+        });
+    }
+
+    /** The losses that relays have noticed. A record without readable times covers everything before it. */
+    static List<Span> losses(List<Moment> present) throws IOException {
+        List<Span> losses = new ArrayList<>();
+        for (Moment moment : present) {
+            try (ScanCursor records = moment.scan(
+                    StoreScan.of(Bookkeeping.TABLE_OF_RELAY, KeyRange.prefix(bytes(LOSS_PREFIX)), EntryDetail.PLACE))) {
+                while (records.next()) {
+                    Entry entry = records.entry();
+                    Map<String, String> fields = fields(entry.revision().value());
+                    long noticed = entry.requirePlace().timestamp();
+                    // Whatever the relay's clock says, the loss came before its record.
+                    long from = Math.min(noticed - 1, time(fields, "/from", 0));
+                    losses.add(new Span(Kind.RESTORED, from, 0, noticed)
+                            .endedAt(Math.min(noticed, time(fields, "/until", noticed))));
+                }
+            }
+        }
+        return losses;
+    }
+
+    private static long time(Map<String, String> fields, String path, long otherwise) {
+        try {
+            return Math.max(0, ChronoUnit.MICROS.between(Instant.EPOCH, Instant.parse(fields.getOrDefault(path, ""))));
+        } catch (DateTimeException | ArithmeticException noTime) {
+            return otherwise;
+        }
     }
 
     /** The tables of one follower, each with its breaks of all times. */
@@ -181,7 +228,7 @@ public final class SourceRecords {
             int slash = key.lastIndexOf('/');
             if (slash > 0 && isAsked(key.substring(0, slash))) {
                 tables.computeIfAbsent(key.substring(0, slash), unused -> new HashMap<>())
-                        .put(key.substring(slash + 1), number(fields(value), "/micros"));
+                        .put(key.substring(slash + 1), decodeTime(value));
             }
         });
         Map<String, Recording> found = new TreeMap<>();
@@ -225,7 +272,7 @@ public final class SourceRecords {
                     String key = new String(newest.key(), UTF_8);
                     highest = key.compareTo(highest) > 0 ? key : highest;
                     reached = Math.max(
-                            reached, number(fields(newest.entry().revision().value()), "/micros"));
+                            reached, decodeTime(newest.entry().revision().value()));
                 }
             }
         }

@@ -230,4 +230,21 @@ final class BreakReaderTest {
         assertEquals(new Recording(Source.OUTBOX, ago(90), ago(1), List.of()), whole());
         assertEquals(List.of(Kind.LOAD), since(91));
     }
+
+    @Test
+    void aLossThatARelayRecordsConcernsEveryTableInItsPeriod() throws IOException {
+        byte[] loss =
+                SourceRecords.encodeLoss(Instant.ofEpochMilli(ago(60) / 1000), Instant.ofEpochMilli(ago(40) / 1000));
+        put(Bookkeeping.TABLE_OF_RELAY, "lost/7/1/a", new String(loss, UTF_8));
+        assertEquals(List.of(Kind.RESTORED), between(50, ReadPoint.NOW));
+        assertEquals(List.of(), between(30, ReadPoint.NOW));
+        assertEquals(List.of(), between(80, ReadPoint.NOW.time(ago(70))));
+        assertEquals(
+                whole().warnings(),
+                BreakReader.of(List.of(db), null, ReadPoint.NOW).warnings(null, table -> true));
+
+        put(Bookkeeping.TABLE_OF_RELAY, "lost/by hand", "{'from':'last week','until':'+999999999-01-01T00:00:00Z'}");
+        assertEquals(List.of(Kind.RESTORED), between(30, ReadPoint.NOW));
+        assertEquals(List.of(Kind.RESTORED), between(80, ReadPoint.NOW.time(ago(70))));
+    }
 }

@@ -125,19 +125,27 @@ final class SharedDatabaseProvider implements DatabaseProvider, AutoCloseable {
         }
     }
 
+    private <T> T with(BlockDb open, Work<T> work) throws IOException {
+        try {
+            return work.with(new EmbeddedDatabase(open));
+        } finally {
+            OneShotDatabaseProvider.warnOfNewLevel(open, messages);
+        }
+    }
+
     @Override
     public <T> T reading(Work<T> work) throws IOException {
-        return work.with(new EmbeddedDatabase(database(false)));
+        return with(database(false), work);
     }
 
     @Override
     public <T> T writing(Work<T> work) throws IOException {
-        return work.with(new EmbeddedDatabase(database(true)));
+        return with(database(true), work);
     }
 
     @Override
     public <T> T signing(Work<T> work) throws IOException {
-        return work.with(new EmbeddedDatabase(database(false)));
+        return with(database(false), work);
     }
 
     @Override

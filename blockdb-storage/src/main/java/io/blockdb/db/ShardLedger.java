@@ -36,6 +36,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -110,6 +111,11 @@ public final class ShardLedger {
     /** The level of the rules that this ledger has reached. */
     public int level() {
         return state.level();
+    }
+
+    /** Says once that a write since the open has raised the level past what an earlier release of this ledger knows. */
+    public Optional<String> takeDowngradeWarning() {
+        return state.downgradeWarning().take();
     }
 
     /** The breaks of this ledger, written or waiting. */

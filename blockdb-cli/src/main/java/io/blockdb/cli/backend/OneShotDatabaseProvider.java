@@ -99,9 +99,18 @@ public final class OneShotDatabaseProvider implements DatabaseProvider {
         try (BlockDb db = BlockDb.open(directory, how)) {
             reportRecovery(db, messages);
             warnOfKeyInTrial(directory, how, messages);
-            return work.with(new EmbeddedDatabase(
-                    db, () -> shardNoted = shardNoted || SingleShardGuard.note(db, directory, messages)));
+            try {
+                return work.with(new EmbeddedDatabase(
+                        db, () -> shardNoted = shardNoted || SingleShardGuard.note(db, directory, messages)));
+            } finally {
+                warnOfNewLevel(db, messages);
+            }
         }
+    }
+
+    /** The command line has no log, so it prints this warning of the engine, also after a command that has failed. */
+    public static void warnOfNewLevel(BlockDb db, ErrorOutput messages) {
+        db.shard().takeDowngradeWarning().ifPresent(messages::warning);
     }
 
     /** The settings of the original often reach a trial by mistake, through the environment or a file. */

@@ -38,6 +38,7 @@ public final class LedgerState implements OpenLedger {
     private final Ledger ledger;
     private final LsmIndex index;
     private final TableCatalog catalog;
+    private final DowngradeWarning downgradeWarning;
     private final TableScanner scanner;
     private final OpenParts openParts;
     private final boolean readOnly;
@@ -101,6 +102,7 @@ public final class LedgerState implements OpenLedger {
         this.scanner = new TableScanner(ledger, index, readOnly);
         this.openParts = new OpenParts(index, ledger);
         this.level = level;
+        this.downgradeWarning = new DowngradeWarning(ledger);
         this.ledgerId = ledgerId;
         this.readOnly = readOnly;
         this.timings = timings;
@@ -208,14 +210,19 @@ public final class LedgerState implements OpenLedger {
         }
     }
 
+    public DowngradeWarning downgradeWarning() {
+        return downgradeWarning;
+    }
+
     /** Records what a new block has changed. The committer calls this. */
     public void appended(LedgerId id, int newLevel) {
         assert index.isCommitter();
         assert ledgerId == null || id.equals(ledgerId) : id + " in ledger " + ledgerId;
-        boolean raised = newLevel != level;
+        int before = level;
         ledgerId = id;
         level = newLevel;
-        if (raised) {
+        if (newLevel != before) {
+            downgradeWarning.raised(before, newLevel);
             levelListener.run();
         }
     }

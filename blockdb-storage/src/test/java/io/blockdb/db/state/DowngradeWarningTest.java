@@ -1,0 +1,39 @@
+package io.blockdb.db.state;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.blockdb.db.rules.LevelTable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class DowngradeWarningTest {
+    @ParameterizedTest
+    @CsvSource({
+        "0.4.0, 7, 11, 0.4",
+        "0.4.0, 9, 10, 0.4",
+        "0.4.0, 1, 9,",
+        "0.4.0, 10, 11,",
+        "0.3.0, 1, 10, 0.4",
+        "0.2.0, 8, 9, 0.2",
+        "0.1.0, 1, 11, 0.4",
+        "0.5.0, 1, 11,",
+        "0.40.0, 1, 11,"
+    })
+    void namesTheNewestReleaseThatLosesTheLedger(String creator, int before, int after, String release) {
+        assertEquals(
+                release,
+                DowngradeWarning.text("blockdb " + creator, before, after)
+                        .map(text -> text.replaceAll(".*BlockDB (\\S+) and older.*", "$1"))
+                        .orElse(null));
+    }
+
+    @Test
+    void knowsThisRelease() {
+        assertTrue(
+                DowngradeWarning.text(LevelTable.WRITER, 1, LevelTable.LEVEL + 1)
+                        .isPresent(),
+                "add this release to DowngradeWarning.RELEASES");
+    }
+}

@@ -2,6 +2,7 @@ package io.blockdb.db;
 
 import io.blockdb.base.LedgerId;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -22,6 +23,8 @@ import java.util.stream.IntStream;
  * @param withKeys whether the backup contains private keys
  * @param recorded whether the database remembers the backup; it cannot if it is open read-only
  * @param shards the report of each shard; empty for a database with one ledger
+ * @param segmentsShared number of ledger segments that are hard links to the database's files. The backup does not protect them
+ *     against corruption
  */
 public record BackupReport(
         LedgerId ledgerId,
@@ -36,10 +39,43 @@ public record BackupReport(
         long erasedKept,
         boolean withKeys,
         boolean recorded,
-        List<BackupReport> shards) {
+        List<BackupReport> shards,
+        int segmentsShared) {
     /** Copies the list. */
     public BackupReport {
         shards = List.copyOf(shards);
+    }
+
+    /** The report of a backup that shares no segment with its database. */
+    public BackupReport(
+            LedgerId ledgerId,
+            long blocks,
+            long entries,
+            long checkpointSize,
+            String notSigned,
+            int filesKept,
+            int filesLinked,
+            int filesCopied,
+            long bytesCopied,
+            long erasedKept,
+            boolean withKeys,
+            boolean recorded,
+            List<BackupReport> shards) {
+        this(
+                ledgerId,
+                blocks,
+                entries,
+                checkpointSize,
+                notSigned,
+                filesKept,
+                filesLinked,
+                filesCopied,
+                bytesCopied,
+                erasedKept,
+                withKeys,
+                recorded,
+                shards,
+                0);
     }
 
     /** The report of one ledger. */
@@ -90,11 +126,22 @@ public record BackupReport(
                 shards.stream().mapToLong(BackupReport::erasedKept).sum(),
                 shards.stream().anyMatch(BackupReport::withKeys),
                 shards.stream().allMatch(BackupReport::recorded),
-                shards);
+                shards,
+                shards.stream().mapToInt(BackupReport::segmentsShared).sum());
     }
 
     /** The heights at which the shards end, such as {@code 12.40.7}. Empty without shards. */
     public String cut() {
         return shards.stream().map(shard -> Long.toString(shard.blocks - 1)).collect(Collectors.joining("."));
+    }
+
+    /** What to tell the operator if the backup shares segments with the database. */
+    public Optional<String> warning() {
+        return segmentsShared == 0
+                ? Optional.empty()
+                : Optional.of("the backup shares " + segmentsShared
+                        + " of its ledger segments with the database through hard links, because the disk has too little room for"
+                        + " copies. Corruption of such a file destroys its records in both. Back up to another disk, or free some"
+                        + " space and run the backup again");
     }
 }

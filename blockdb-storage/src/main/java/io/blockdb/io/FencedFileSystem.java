@@ -207,6 +207,11 @@ final class FencedFileSystem implements FileSystem {
     }
 
     @Override
+    public boolean isSameFile(Path one, Path other) throws IOException {
+        return files.isSameFile(one, other);
+    }
+
+    @Override
     public @Nullable Object fileKey(Path file) throws IOException {
         return files.fileKey(file);
     }

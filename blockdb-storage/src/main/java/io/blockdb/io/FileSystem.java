@@ -119,6 +119,12 @@ public interface FileSystem {
         return false;
     }
 
+    /** Whether two paths are known to be names of one file, as after {@link #link}. */
+    default boolean isSameFile(Path one, Path other) throws IOException {
+        Object key = fileKey(one);
+        return key != null && key.equals(fileKey(other));
+    }
+
     /** What tells a file from all others that exist or are open. Null if it is missing, or the system has no such key. */
     default @Nullable Object fileKey(Path file) throws IOException {
         return null;

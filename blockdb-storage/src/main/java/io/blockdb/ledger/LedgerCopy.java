@@ -29,13 +29,14 @@ import org.slf4j.LoggerFactory;
  * roots and the digests of values. The source may grow in the meantime.
  *
  * <ul>
- *   <li>Valid data in the target is kept unchanged. So a value that was erased in the source later stays in the target.
+ *   <li>The target never loses a value. So a value that was erased in the source later stays in the target.
  *   <li>What an earlier run has copied is read again, in source and target. A damaged segment of the target is replaced,
  *       but only after the whole source was found intact.
- *   <li>A sealed segment without salted values is never overwritten, so source and target may share it through a hard link.
- *       All others are copied, because an erasure overwrites values in place.
+ *   <li>A sealed segment without salted values is never overwritten, so source and target can share it through a hard link. But
+ *       one flipped bit then destroys both. So a link is made only if the disk lacks ample room, and never in place of a file of
+ *       the target. A later run with ample room replaces it by a copy.
  *   <li>A packed segment reads as the bytes from which it was made, so either side may have either form. It is copied
- *       packed, also in place of a first part in the target, unless it lacks a value of that part.
+ *       packed, also in place of what the target has of it, unless it lacks a value of that part.
  *   <li>Values may be erased in the source during the copy. For every missing value the copy must contain the entry
  *       that erased it.
  *   <li>A segment gets its final name after it was completely written, verified and synced. After a crash the next run
@@ -54,9 +55,13 @@ public final class LedgerCopy {
     private final LedgerId ledgerId;
     private final boolean link;
     private final long diskReserve;
+    private final long headroom;
     private final LongConsumer progress;
     private final SortedMap<Long, File> files = new TreeMap<>();
     private final MissingValueCheck values = new MissingValueCheck();
+
+    /** How many values each segment of the source lacked when {@link #checkSource} read it. */
+    private final Map<Long, Long> missingInSource = new HashMap<>();
 
     private boolean targetHasPacked;
 
@@ -85,14 +90,16 @@ public final class LedgerCopy {
      * @param unexplained sequence numbers of values that were missing or half overwritten, but that no entry of the
      *     copy erased. The entry is after the end of the copy, so the copy must be extended
      * @param erasedKept number of values that are still in the target although entries of the copy erased them
+     * @param shared number of segments that are the same file in source and target, by a link of this run or an earlier one
      */
-    public record Result(List<File> files, SequenceSet unexplained, long erasedKept) {}
+    public record Result(List<File> files, SequenceSet unexplained, long erasedKept, int shared) {}
 
     /**
      * @param source the ledger directory to copy from
      * @param target the ledger directory to copy to, which must exist
      * @param link whether segments that never change may be hard links
      * @param diskReserve number of bytes to keep free
+     * @param headroom room is ample if a copy leaves this many bytes free above the reserve
      * @param progress receives the numbers of processed bytes of the source
      */
     public LedgerCopy(
@@ -102,6 +109,7 @@ public final class LedgerCopy {
             LedgerId ledgerId,
             boolean link,
             long diskReserve,
+            long headroom,
             LongConsumer progress) {
         this.fileSystem = fileSystem;
         this.source = source;
@@ -109,6 +117,7 @@ public final class LedgerCopy {
         this.ledgerId = ledgerId;
         this.link = link;
         this.diskReserve = diskReserve;
+        this.headroom = headroom;
         this.progress = progress;
     }
 
@@ -146,7 +155,21 @@ public final class LedgerCopy {
             PackingMark.PACKED.set(fileSystem, target, true);
         }
         HeadFormat.write(fileSystem, target, through);
-        return new Result(List.copyOf(files.values()), values.unexplained(), values.erasedNotGone());
+        int shared = 0;
+        for (long number : files.keySet()) {
+            shared += isShared(number) ? 1 : 0;
+        }
+        return new Result(List.copyOf(files.values()), values.unexplained(), values.erasedNotGone(), shared);
+    }
+
+    private boolean isShared(long number) throws IOException {
+        String name = SegmentFormat.fileName(number);
+        return fileSystem.isSameFile(source.resolve(name), target.resolve(name));
+    }
+
+    /** Whether a copy of a segment's file would leave some bytes free above the reserve. */
+    private boolean hasRoomFor(Segment segment, long left) throws IOException {
+        return fileSystem.usableSpace(target) - diskReserve >= fileSystem.size(segment.path()) + left;
     }
 
     /** The point in a ledger directory's record of a clean close, or genesis if there is no record. */
@@ -162,7 +185,10 @@ public final class LedgerCopy {
         LedgerPoint point = Ledger.GENESIS;
         for (long number = 1; number <= through.place().segment(); number++) {
             try (Segment segment = pool.acquire(number)) {
-                point = check(segment, point, endIn(number, through), found).movedTo(Segment.beginOf(number + 1));
+                MissingValueCheck seen = new MissingValueCheck();
+                point = check(segment, point, endIn(number, through), seen).movedTo(Segment.beginOf(number + 1));
+                missingInSource.put(number, seen.missing());
+                found.add(seen);
             } catch (CorruptionException e) {
                 throw sourceDamaged(e);
             }
@@ -180,7 +206,7 @@ public final class LedgerCopy {
         return segment == end.place().segment() ? end : null;
     }
 
-    /** Reads the target up to a point, and replaces the segments that a restore would refuse. */
+    /** Reads the target up to a point, and replaces the segments that a restore would refuse, or that {@link #renew} improves. */
     private void checkEarlier(SegmentPool pool, LedgerPoint end, MissingValueCheck inSource) throws IOException {
         MissingValueCheck all = new MissingValueCheck();
         Map<LedgerPoint, MissingValueCheck> withGaps = new HashMap<>();
@@ -189,6 +215,7 @@ public final class LedgerCopy {
             Path file = target.resolve(SegmentFormat.fileName(number));
             LedgerPoint start = point;
             MissingValueCheck seen = new MissingValueCheck();
+            boolean intact = true;
             try {
                 point = check(file, number, start, endIn(number, end), seen);
                 done(number, SegmentFile.sizeOf(fileSystem, file), CopyMode.KEPT);
@@ -197,7 +224,11 @@ public final class LedgerCopy {
                 }
                 all.add(seen);
             } catch (CorruptionException | NoSuchFileException | UnsupportedFormatException damage) {
+                intact = false;
                 point = mend(pool, start, end, inSource, all);
+            }
+            if (intact && number < end.place().segment()) {
+                renew(pool, start, point, seen);
             }
             progress.accept(number == end.place().segment() ? 0 : point.place().offset());
             point = point.movedTo(Segment.beginOf(number + 1));
@@ -207,6 +238,48 @@ public final class LedgerCopy {
                 mend(pool, gaps.getKey(), end, inSource, all);
             }
         }
+    }
+
+    /**
+     * Replaces an intact, sealed segment of the target by a copy of the source's file, if that ends a hard link or saves room.
+     *
+     * @param end the point after the segment's last block
+     * @param held the values that the target's file lacks. The copy must lack no other, because the earlier backup may have no entry
+     *     that explains it
+     */
+    private void renew(SegmentPool pool, LedgerPoint start, LedgerPoint end, MissingValueCheck held)
+            throws IOException {
+        long number = start.place().segment();
+        Path file = target.resolve(SegmentFormat.fileName(number));
+        // This also deletes what an interrupted run has left, which may take the room.
+        Path temporary = temporary(number);
+        try (Segment segment = pool.acquire(number)) {
+            if (missingInSource.getOrDefault(number, 0L) != held.missing() || !isWorthRenewing(segment, file)) {
+                return;
+            }
+            // The caller counts this segment in the progress.
+            copyBytes(segment, file, 0, segment.size(), temporary, bytes -> progress.accept(0));
+            MissingValueCheck seen = new MissingValueCheck();
+            if (check(temporary, number, start, null, seen).equals(end) && seen.lacksSameValues(held)) {
+                fileSystem.rename(temporary, file);
+                done(number, segment.size(), CopyMode.COPIED);
+            } else {
+                fileSystem.delete(temporary);
+            }
+        }
+    }
+
+    private boolean isWorthRenewing(Segment segment, Path file) throws IOException {
+        if (isShared(segment.number())) {
+            return hasRoomFor(segment, headroom);
+        }
+        try (SegmentFile held = SegmentFile.open(fileSystem, file)) {
+            if (held.isPacked() || !segment.file().isPacked()) {
+                return false;
+            }
+        }
+        // The packed copy frees more than it takes, unless another backup keeps the old file by a link.
+        return hasRoomFor(segment, headroom) || (hasRoomFor(segment, 0) && !fileSystem.hasOtherNames(file));
     }
 
     /** Writes a new file, because the old one may be a link to a file of the source. Returns where its blocks end. */
@@ -219,7 +292,7 @@ public final class LedgerCopy {
         Path temporary = temporary(number);
         try (Segment segment = pool.acquire(number)) {
             long length = end == null ? segment.size() : end.place().offset();
-            copyBytes(segment, file, 0, length, temporary);
+            copyBytes(segment, file, 0, length, temporary, progress);
             MissingValueCheck seen = new MissingValueCheck();
             LedgerPoint reached = check(temporary, number, start, end, seen);
             if (!inSource.explains(seen)) {
@@ -268,23 +341,22 @@ public final class LedgerCopy {
             return held.point();
         }
         Path temporary = temporary(segment.number());
-        boolean atBegin = start.place().offset() == SegmentFormat.HEADER_LENGTH;
         boolean packed = end == null && segment.file().isPacked();
         long heldLength = held.point().place().offset();
         boolean linked = link
                 && end == null
-                && (atBegin || packed)
+                && !fileSystem.exists(file)
+                && !hasRoomFor(segment, headroom)
                 && !holdsSaltedValues(segment)
                 && fileSystem.link(segment.path(), temporary);
         if (linked) {
             progress.accept(endOffset);
         } else {
-            copyBytes(segment, file, packed ? 0 : heldLength, endOffset, temporary);
+            copyBytes(segment, file, packed ? 0 : heldLength, endOffset, temporary, progress);
         }
         if (packed && heldLength > SegmentFormat.HEADER_LENGTH && !hasAllValues(temporary, segment, held.point())) {
             // If this run breaks off, the earlier backup has no entry that explains the missing value.
-            linked = false;
-            copyBytes(segment, file, heldLength, endOffset, temporary(segment.number()));
+            copyBytes(segment, file, heldLength, endOffset, temporary(segment.number()), progress);
         }
         LedgerPoint reached = check(temporary, segment.number(), start, end, values);
         fileSystem.rename(temporary, file);
@@ -379,33 +451,34 @@ public final class LedgerCopy {
         return false;
     }
 
-    private void copyBytes(Segment segment, Path held, long heldLength, long length, Path temporary)
+    private void copyBytes(Segment segment, Path held, long heldLength, long length, Path temporary, LongConsumer read)
             throws IOException {
-        long usable = fileSystem.usableSpace(target);
         long kept = heldLength > SegmentFormat.HEADER_LENGTH && fileSystem.exists(held) ? heldLength : 0;
         boolean compact = kept == 0 && segment.file().isRewritten() && length == segment.size();
         long needed = compact ? fileSystem.size(segment.path()) : length;
+        long usable = fileSystem.usableSpace(target, diskReserve + needed);
         if (usable - diskReserve < needed) {
             throw new DiskFullException(target.toString(), needed, usable, diskReserve);
         }
         try (WritableFile out = fileSystem.create(temporary)) {
             if (kept > 0) {
                 try (ReadableFile before = SegmentFile.open(fileSystem, held)) {
-                    copyRange(before::read, held.toString(), 0, kept, out);
+                    copyRange(before::read, held.toString(), 0, kept, out, read);
                 }
             }
             if (compact) {
-                segment.file().writeCompact(out, length, progress);
+                segment.file().writeCompact(out, length, read);
             } else {
-                copyRange(segment::read, segment.name(), kept, length, out);
+                copyRange(segment::read, segment.name(), kept, length, out, read);
             }
             out.sync();
         }
     }
 
-    private void copyRange(RandomAccessBytes from, String name, long start, long end, WritableFile out)
+    private static void copyRange(
+            RandomAccessBytes from, String name, long start, long end, WritableFile out, LongConsumer read)
             throws IOException {
-        long copied = RandomAccessBytes.copy(from, start, end, out, progress);
+        long copied = RandomAccessBytes.copy(from, start, end, out, read);
         if (copied < end) {
             throw new CorruptionException(name, copied, 0, "the file ends here, expected " + end + " bytes");
         }

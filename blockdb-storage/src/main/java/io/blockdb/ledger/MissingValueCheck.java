@@ -75,6 +75,16 @@ public final class MissingValueCheck {
         return absent.isEmpty();
     }
 
+    /** Number of values that were missing. */
+    long missing() {
+        return absent.size();
+    }
+
+    /** Whether exactly the same values were missing in another instance. */
+    boolean lacksSameValues(MissingValueCheck other) {
+        return missing() == other.missing() && absent.stream().allMatch(other.absent::contains);
+    }
+
     /** Whether a missing value is completely erased, and not only damaged. */
     boolean anyGone() {
         return !gone.isEmpty();

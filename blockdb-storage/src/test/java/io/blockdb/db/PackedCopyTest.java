@@ -42,7 +42,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class PackedCopyTest {
     @ParameterizedTest
     @CsvSource({"false, false", "false, true", "true, true"})
-    void aSecondBackupTakesThePackedFormOfItsLastSegment(boolean erasable, boolean link) throws IOException {
+    void aSecondBackupTakesThePackedFormOfEachSegment(boolean erasable, boolean link) throws IOException {
         BackupOptions how = new BackupOptions(false, link);
         try (PackedScene scene = new PackedScene(erasable)) {
             scene.writeInto(2);
@@ -53,8 +53,9 @@ class PackedCopyTest {
             scene.db.pack();
             scene.assertRestores(scene.files, BACKUP, before);
 
+            assertArrayEquals(first, scene.files.content(segment(BACKUP, 1)), "packing leaves a backup alone");
             scene.db.backup(BACKUP, how, QUIET);
-            assertArrayEquals(first, scene.files.content(segment(BACKUP, 1)), "also a hard link keeps its bytes");
+            assertTrue(isPacked(scene.files, BACKUP, 1));
             assertTrue(isPacked(scene.files, BACKUP, 2) && isPacked(scene.files, BACKUP, 3));
             assertTrue(isPacked(scene.assertRestores(scene.files, BACKUP, scene.records), RESTORED, 2));
         }
@@ -112,6 +113,7 @@ class PackedCopyTest {
     void aBackupAtEachStepOfPackingStaysWhole(boolean erasable) throws IOException {
         try (PackedScene scene = new PackedScene(erasable)) {
             scene.writeInto(2);
+            scene.files.setUsableSpace(100 << 20); // So little that segments are linked.
             List<Path> backups = new ArrayList<>();
             scene.packWith(() -> {
                 Path target = BACKUP.resolve("at-" + backups.size());

@@ -518,6 +518,12 @@ public final class MemoryFileSystem implements FileSystem {
     }
 
     @Override
+    public synchronized boolean isSameFile(Path one, Path other) throws IOException {
+        MemoryNode node = tree.find(one);
+        return node != null && node.equals(tree.find(other));
+    }
+
+    @Override
     public synchronized void delete(Path file) throws IOException {
         begin(Operation.DELETE, file);
         MemoryNode node = tree.find(file);

@@ -34,16 +34,16 @@ import picocli.CommandLine.Parameters;
             "",
             "The copy is read back and checked: every block, the hash chain and the digest of every value. A",
             "signed checkpoint is stored with it. If the directory holds an earlier backup of this database, all of",
-            "it is read again, and only what is new or damaged is copied. Private keys are copied only with",
-            "--with-keys. If a backup is interrupted, run the command again to continue it.",
+            "it is read again, and only what is new, damaged or packed since is copied. Private keys are copied",
+            "only with --with-keys. If a backup is interrupted, run the command again to continue it.",
             "",
             "Another process may write to the database meanwhile. Then the backup has every write that was",
             "answered before it began, and the newest checkpoint that this process has signed.",
             "",
-            "Files that no longer change become hard links if the file system allows it. Links take no space, but",
-            "are lost together with the original if the disk fails: back up to another disk to be safe, or use",
-            "--copy to make no links. Files with erasable values are always copied. An erasure does not change",
-            "backups; 'erase' lists those that may still hold the value.",
+            "On the database's own disk, index files become hard links. Ledger segments are copied, unless that",
+            "would leave too little room: then those without erasable values are linked, with a warning. --copy",
+            "makes no links. Only a backup on another disk survives the failure of this one. An erasure does not",
+            "change backups; 'erase' lists those that may still hold the value.",
             "",
             "A backup can be read like a database: blockdb-cli -d DIR get KEY, verify or export. 'restore' makes",
             "a new database from it. With --url the server writes the backup, and DIR is a name in the server's",
@@ -70,7 +70,8 @@ public final class BackupCommand extends SentenceCommand {
             Column.number("bytes_copied", ""),
             Column.number("erased_kept", ""),
             Column.flag("with_keys", ""),
-            Column.flag("recorded", ""));
+            Column.flag("recorded", ""),
+            Column.number("segments_shared", ""));
 
     /** What shards add to {@link #COLUMNS}. */
     private static final List<Column> OF_SHARDS =
@@ -117,6 +118,7 @@ public final class BackupCommand extends SentenceCommand {
             throw e;
         }
         print(report, format);
+        report.warning().ifPresent(messages()::warning);
         if (!report.recorded()) {
             messages()
                     .note("the database is in use or cannot be written to, so it does not record this backup: 'erase'"
@@ -235,6 +237,7 @@ public final class BackupCommand extends SentenceCommand {
                 report.bytesCopied(),
                 report.erasedKept(),
                 report.withKeys(),
-                report.recorded());
+                report.recorded(),
+                (long) report.segmentsShared());
     }
 }

@@ -230,7 +230,9 @@ public final class AdminCalls {
                 done.number("bytes_copied"),
                 done.number("erased_kept"),
                 done.isTrue("with_keys"),
-                done.isTrue("recorded"));
+                done.isTrue("recorded"),
+                List.of(),
+                (int) done.number("segments_shared", 0));
     }
 
     /**

@@ -57,14 +57,17 @@ import org.slf4j.LoggerFactory;
  *   previous backup, or an unfinished one.
  * </ol>
  *
- * <p>Crashes: the next run continues an interrupted one. The files of an earlier backup are read again, and not changed
- * unless they are damaged. A longer file replaces the last segment, and index files that are no longer needed are
+ * <p>Crashes: the next run continues an interrupted one. The files of an earlier backup are read again, and replaced
+ * only by verified ones. A longer file replaces the last segment, and index files that are no longer needed are
  * deleted at the end.
  *
  * <p>Threading: one thread; values may be erased meanwhile.
  */
 public final class Backup {
     private static final Logger LOG = LoggerFactory.getLogger(Backup.class);
+
+    /** A copy that could be a link must leave room for the database to double, and at least this many bytes. */
+    private static final long HEADROOM_MIN = 1L << 30;
 
     private final FileSystem fileSystem;
     private final DataDirectory source;
@@ -82,6 +85,7 @@ public final class Backup {
     private int copied;
     private long bytesCopied;
     private long erasedKept;
+    private int segmentsShared;
 
     /** Supplies a signed checkpoint. */
     @FunctionalInterface
@@ -244,7 +248,7 @@ public final class Backup {
                             keys,
                             List.copyOf(files)),
                     version);
-            return new BackupReport(
+            BackupReport report = new BackupReport(
                     ledgerId,
                     through.blocks(),
                     through.entries(),
@@ -256,7 +260,11 @@ public final class Backup {
                     bytesCopied,
                     erasedKept,
                     keys,
-                    record(target, time, through));
+                    record(target, time, through),
+                    List.of(),
+                    segmentsShared);
+            report.warning().ifPresent(warning -> LOG.warn("{}: {}", target.root(), warning));
+            return report;
         } catch (DivergedException e) {
             throw new BackupRefusedException(e.getMessage() + "; choose another directory", e);
         }
@@ -363,6 +371,10 @@ public final class Backup {
                 ledgerId,
                 links(),
                 options.diskReserve(),
+                Math.max(
+                        HEADROOM_MIN,
+                        open.ledger().fileStats().bytes()
+                                + open.index().state().tables().version().totalBytes()),
                 bytes -> progress.done(bytesDone += bytes, bytesTotal));
         LedgerPoint start = from;
         for (LedgerPoint point = through; ; ) {
@@ -371,6 +383,7 @@ public final class Backup {
             LedgerCopy.Result copy = ledgerCopy.run(start, point);
             if (copy.unexplained().isEmpty()) {
                 erasedKept = copy.erasedKept();
+                segmentsShared = copy.shared();
                 for (LedgerCopy.File file : copy.files()) {
                     count(file.how(), fileSystem.size(target.root().resolve(file.name())));
                     files.add(new BackupFormat.File(file.name(), file.size()));

@@ -76,9 +76,10 @@ final class PinnedIndex implements Closeable {
         return tables.version();
     }
 
-    /** Gives a file the content of one SSTable, and says how. */
-    CopyMode copy(long fileNumber, Path to, boolean link) throws IOException {
+    /** Gives a file the content of one SSTable, and says how. A link never replaces a file that has bytes of its own. */
+    CopyMode copy(long fileNumber, Path to, boolean mayLink) throws IOException {
         Path from = SstableFormat.path(root, fileNumber);
+        boolean link = mayLink && (!fileSystem.exists(to) || fileSystem.isSameFile(from, to));
         ReadableFile content = opened.get(fileNumber);
         if (content != null) {
             return link && linkIfSame(from, content, to) ? CopyMode.LINKED : keepOrCopy(content, to);

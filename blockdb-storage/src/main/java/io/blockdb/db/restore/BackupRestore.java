@@ -252,6 +252,7 @@ public final class BackupRestore {
                             content.ledgerId(),
                             false,
                             options.diskReserve(),
+                            0,
                             this::progress)
                     .run(Ledger.GENESIS, head);
         }

@@ -155,7 +155,10 @@ class FollowHistoryIT extends FollowFixture {
         previous(0, "--once -t t");
         query("ALTER PUBLICATION " + SLOT + " DROP TABLE t; DELETE FROM t WHERE id = 1");
         previous(0, "--once --repair");
-        says(0, "nothing records how far", cli.run("diff", "-t", "public.t"));
+        says(
+                0,
+                PreviousRelease.IS_BEFORE_0_5 ? "nothing records how far" : "has a gap",
+                cli.run("diff", "-t", "public.t"));
         sync("t");
         says(0, PreviousRelease.IS_0_3 ? "nothing records how far" : "has a gap", cli.run("diff", "-t", "public.t"));
         assertFalse(cli.run("diff", "-t", "public.t", "--from", Instant.now().toString())
@@ -189,7 +192,7 @@ class FollowHistoryIT extends FollowFixture {
         says(0, "\"author\":\"/ann\"", cli.run("history", "10200", "-t", "public.t"));
     }
 
-    /** The previous release ignores the trigger's messages, and both releases count the changes between them alike. */
+    /** A release before 0.5 ignores the trigger's messages, and both releases count the changes between them alike. */
     @Test
     @Tag("previous-release")
     void aTakeoverInsideATransactionReadsItsTrigger() throws Exception {
@@ -204,7 +207,7 @@ class FollowHistoryIT extends FollowFixture {
         query("INSERT INTO t VALUES (4); INSERT INTO t SELECT generate_series(5, 10200)");
         has("refuses", previous(2, "--once"));
         assertEquals(1, recorded("commit").size());
-        assertFalse(recorded("commit").get(0).contains("login"));
+        assertEquals(!PreviousRelease.IS_BEFORE_0_5, recorded("commit").get(0).contains("login"));
         says(0, "", cli.run("table", "alter", "public.t", "--require", ""));
         says(0, "Recorded", follow("--once --authors"));
         assertEquals("", differences(sql, client, "public.t"));

@@ -18,6 +18,7 @@ import io.blockdb.client.wire.JsonTree;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Erasure;
 import io.blockdb.db.Options;
+import io.blockdb.db.Packing;
 import io.blockdb.db.RevisionScope;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.testing.Cable;
@@ -179,7 +180,7 @@ final class PreviousReleaseIT {
     }
 
     @Test
-    void packsItsDatabaseWhenToldAndThenItRefusesThat() throws Exception {
+    void packsItsDatabaseWhenToldAndThenItReadsOrRefusesThat() throws Exception {
         session(
                 previous,
                 "-d data",
@@ -188,7 +189,10 @@ final class PreviousReleaseIT {
                                 .mapToObj(i -> "put key-" + i + " value-" + i)
                                 .collect(Collectors.joining("\n")));
         run(previous, "cli -d data backup copy");
-        try (BlockDb db = BlockDb.open(temp.resolve("data"), Options.defaults().withSegmentSize(4096))) {
+        // A newer database would pack by itself.
+        Packing packing = PreviousRelease.IS_BEFORE_0_5 ? Packing.AUTO : Packing.OFF;
+        try (BlockDb db = BlockDb.open(
+                temp.resolve("data"), Options.defaults().withSegmentSize(4096).withPacking(packing))) {
             for (int i = 0; db.stats().ledgerSegments() < 3; i++) {
                 db.put(("later-" + i).getBytes(UTF_8), new byte[100]);
             }
@@ -205,10 +209,31 @@ final class PreviousReleaseIT {
         here(0, "-d ./from-copy restore ./copy");
         for (String command : List.of(
                 "-d data put a b", "-d data verify --repair", "-d from-copy get key-7", "-d old restore copy")) {
-            String message = run(previous, "! cli " + command + " 2>&1");
-            assertTrue(message.contains("version"), message);
+            if (PreviousRelease.IS_BEFORE_0_5) {
+                String message = run(previous, "! cli " + command + " 2>&1");
+                assertTrue(message.contains("version"), message);
+            } else {
+                run(previous, "cli " + command);
+            }
         }
         here(0, "-d ./data verify");
+    }
+
+    @Test
+    void warnsExactlyIfItCanNoLongerOpenItsDatabase() throws Exception {
+        session(previous, "-d data", PAST);
+        run(previous, "cli -d data backup copy --with-keys");
+        here(0, "-d ./restored restore ./copy");
+        Map<String, String> scripts = Map.of(
+                "data", "cli -d data evidence -t people --from 2020-01-01 --yes --output people.html 2>&1",
+                "restored", "echo put a b | cli -d restored interactive --bail 2>&1");
+        for (Map.Entry<String, String> script : scripts.entrySet()) {
+            String said = run(CURRENT, script.getValue());
+            assertEquals(PreviousRelease.IS_BEFORE_0_5, said.contains("can no longer open it"), said);
+            run(
+                    previous,
+                    (PreviousRelease.IS_BEFORE_0_5 ? "! " : "") + "cli -d " + script.getKey() + " get ada -t people");
+        }
     }
 
     /** The command that erases the newest value of a person. */
@@ -261,7 +286,7 @@ final class PreviousReleaseIT {
                     .contains(
                             PreviousRelease.IS_0_3
                                     ? "says nothing about changes of other records"
-                                    : "does not tell of breaks"));
+                                    : PreviousRelease.IS_BEFORE_0_5 ? "does not tell of breaks" : "without a break"));
             run(previous, "cli check old.html --key all.vkey");
             for (ClusterMember member : members) {
                 upgradeDuringWrites(member, members);
@@ -351,7 +376,8 @@ final class PreviousReleaseIT {
         if (PreviousRelease.IS_0_3) {
             assertTrue(said.contains("version 3") && said.contains("exit 3") && !said.contains("forged"), said);
         } else {
-            assertTrue(said.contains("All 5 writes: proved") && !said.contains("exit "), said);
+            String proved = PreviousRelease.IS_BEFORE_0_5 ? "All 5 writes: proved" : "Complete       proved";
+            assertTrue(said.contains(proved) && !said.contains("exit "), said);
         }
     }
 

@@ -54,11 +54,9 @@ final class Auditor {
                 application.oldestCustomer(books).text()));
         Instant yearAgo = Instant.now().minus(Duration.ofDays(365)).truncatedTo(ChronoUnit.SECONDS);
         terminal.run("evidence --table invoices --from %s --output %s --yes", yearAgo, evidence);
-        recorded = database.release == Release.PREVIOUS
-                ? "open .*this format"
-                : books.losses().hasDisasterSince(yearAgo)
-                        ? "open .*may be missing"
-                        : "(signed|open +key \\w+ is stolen)";
+        recorded = books.losses().hasDisasterSince(yearAgo)
+                ? "open .*may be missing"
+                : "(signed|open +key \\w+ is stolen)";
         if (database.witness != null) {
             Path witnessed = terminal.save(
                     folder.resolve("witnessed.json"),

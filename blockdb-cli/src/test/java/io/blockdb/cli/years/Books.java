@@ -32,11 +32,9 @@ record Books(Deployment database, Model model, Secrets secrets, Losses losses) {
                     model.assertRecords(client);
                 }
             }
-            if (database.release == Release.CURRENT) {
-                try (BlockDbClient client =
-                        database.client("shop", List.of(machine)).build()) {
-                    losses.assertInsideBreaks(client, quiet);
-                }
+            try (BlockDbClient client =
+                    database.client("shop", List.of(machine)).build()) {
+                losses.assertInsideBreaks(client, quiet);
             }
         }
     }

@@ -218,7 +218,7 @@ final class Operator {
         heed(advice.and(database.admin().read("%s", report)));
     }
 
-    /** growth.md, "Packing". A database of the previous release waits for that, and {@code doctor} must say so. */
+    /** growth.md, "Packing". The company has begun without it, and {@code doctor} must say so. */
     void turnPackingOn() throws Exception {
         Printout findings = Printout.of(database.admin().attempt("doctor"));
         for (Machine machine : database.machines) {

@@ -72,6 +72,9 @@ final class Story {
                 Deployment first = new Deployment("first", release, 1, s3);
                 Deployment sharded = new Deployment("sharded", Release.CURRENT, 2, s3)) {
             s3.pageSize(1000);
+            if (plan.contains(Event.TURN_PACKING_ON)) {
+                first.setting = "packing = \"off\"";
+            }
             Story story = new Story(random, warehouse, sharded);
             story.foundCompany(first);
             for (Event event : plan) {

@@ -47,9 +47,7 @@ final class Warehouse implements AutoCloseable {
             books.database().admin().run("%s", command);
         }
         follow(books, "");
-        String author =
-                books.database().release == Release.PREVIOUS ? FOLLOWER : FOLLOWER + "/the follower#initial load";
-        rows.forEach(row -> expect(books, row, author));
+        rows.forEach(row -> expect(books, row, FOLLOWER + "/the follower#initial load"));
     }
 
     void takeDelivery(Books books) throws Exception {

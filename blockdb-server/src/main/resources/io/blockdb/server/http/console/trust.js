@@ -149,7 +149,7 @@ export async function openTrust(db, signal) {
   const made = JSON.stringify([keys, pinned, storedLogin()?.token]);
   if (last?.made !== made) {
     const [receipts, states] = [false, true].map((proved) =>
-      connect({ keys, checkpoints, proved, timeout: SEARCH_TIMEOUT }),
+      connect({ keys, checkpoints, proved, fastGet: proved, timeout: SEARCH_TIMEOUT }),
     );
     last = { made, trust: { receipts, states, keys, fingerprints: await fingerprintsOf(keys), pinned } };
   }

@@ -180,6 +180,7 @@ class CloneTest {
         start();
         awaitUpload("19");
         assertFalse(machine.get("/health").body().contains(PAUSED));
+        assertFalse(Files.exists(conflictFile()));
     }
 
     @ParameterizedTest
@@ -219,7 +220,7 @@ class CloneTest {
         machine.close();
         Files.deleteIfExists(conflictFile());
         BackupWriterFile file = BackupWriterFile.onDisk(machine.directory);
-        file.write(new BackupWriterFile.Content(file.read().id(), backup.toString(), "", "it is ahead", false));
+        file.write(new BackupWriterFile.Content(file.read().id(), backup.toString(), "", "it is ahead", false, ""));
         Files.move(backup, root.resolve("away"));
         assertThrows(BackupRefusedException.class, this::start);
         Files.move(root.resolve("away"), backup);
@@ -281,12 +282,74 @@ class CloneTest {
         start();
         fill();
         machine.close();
+        assertALateDiskIsContinued();
+    }
+
+    private void assertALateDiskIsContinued() throws Exception {
         Files.move(backup, root.resolve("away"));
         start();
         put("18");
         awaitHealth(machine, "is empty now");
         Files.move(root.resolve("away"), backup);
         awaitUpload("18");
+    }
+
+    @Test
+    void aRestoredServerBeginsNoSecondBackupInAnEmptyMountPoint() throws Exception {
+        start();
+        fill();
+        machine.close();
+        Directories.delete(machine.directory);
+        ContinuousBackup.restore(
+                Buckets.open(root.resolve("./backup").toString(), Map.of()),
+                machine.directory,
+                Options.defaults(),
+                List.of(),
+                null,
+                null,
+                (done, total) -> {});
+        assertALateDiskIsContinued();
+    }
+
+    @Test
+    @Tag("full")
+    void nothingIsErasedByAgeUntilTheBackupIsCompared() throws Exception {
+        start();
+        fill();
+        machine.close();
+        Files.move(backup, root.resolve("away"));
+        start();
+        post("tables", "{'name':'visits','erasable':true,'erase_after':'1s'}");
+        post("put", "{'table':'visits','key':'1','value':'held elsewhere'}");
+        awaitHealth(machine, "may have a hold that this database lacks");
+        assertEquals(200, machine.get("/api/v1/get/1?table=visits").status());
+        Files.move(root.resolve("away"), backup);
+        await(() -> machine.get("/api/v1/get/1?table=visits").status(), status -> status == 410);
+    }
+
+    @Test
+    @Tag("full")
+    void aLeaderThatHasNeverSeenTheBackupAsksTheOtherMembers() throws Exception {
+        try (Machines cluster = formCluster(1)) {
+            awaitSeenByAll(cluster);
+            Together.close(cluster.members);
+            Files.move(backup, root.resolve("away"));
+            startAll(cluster);
+            Machine leader = awaitAny(cluster, "is empty now");
+            Files.delete(BackupWriterFile.onDisk(leader.directory).path());
+            // An erasure that waits makes the leader try again and again.
+            Answer erased = await(
+                    () -> leader.send("POST", "/api/v1/erase/revisions", ERASE.replace(":0", ":5000")),
+                    Answer::succeeded);
+            assertEquals("true", erased.field("backup_pending"));
+            assertFalse(Files.exists(backup));
+        }
+    }
+
+    private static void awaitSeenByAll(Machines cluster) throws Exception {
+        for (Machine member : cluster.members) {
+            await(() -> BackupWriterFile.onDisk(member.directory).read().url(), url -> !url.isEmpty());
+        }
     }
 
     private Machines formCluster(int shards) throws Exception {
@@ -348,9 +411,7 @@ class CloneTest {
     @Tag("full")
     void allMembersOfAForkServeAndPauseTheirErasure() throws Exception {
         try (Machines cluster = formCluster(3)) {
-            for (Machine member : cluster.members) {
-                await(() -> BackupWriterFile.onDisk(member.directory).read().url(), url -> !url.isEmpty());
-            }
+            awaitSeenByAll(cluster);
             Together.close(cluster.members);
             Directories.copy(root.resolve("disks"), root.resolve("production"));
             startAll(cluster);
@@ -369,9 +430,9 @@ class CloneTest {
                 awaitHealth(member, PAUSED);
             }
 
-            Machine leader = awaitAny(cluster, "has diverged");
+            Machine leader = awaitAny(cluster, "writing the continuous backup has stopped");
             leader.close();
-            machine = awaitAny(cluster, "has diverged");
+            machine = awaitAny(cluster, "writing the continuous backup has stopped");
             put("19");
         }
     }

@@ -492,7 +492,8 @@ public final class Options implements Cloneable {
     }
 
     /**
-     * As {@link Retention#pauseWhile}, but from the moment at which the database opens.
+     * As {@link Retention#pauseWhile}, but from the moment at which the database opens. An empty reason stands for a short
+     * and usual pause, which health does not report.
      *
      * @hidden
      */

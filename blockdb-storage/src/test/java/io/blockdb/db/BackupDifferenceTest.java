@@ -83,6 +83,23 @@ class BackupDifferenceTest {
         }
     }
 
+    @Test
+    void anErasureThatBothSidesHaveIsNotLacking() throws IOException {
+        try (BackupScene scene = new BackupScene(1)) {
+            scene.write();
+            scene.write();
+            List<BlockDb> copy = copyOf(scene);
+            BackupScene.Secret both = scene.kept.get(0);
+            copy.get(0).erase(PEOPLE, both.key(), both.sequence(), "too old", "");
+            scene.erase(0);
+            scene.settle(scene.backup);
+            assertEquals(Set.of(), compare(scene, copy).protections());
+            scene.erase(0);
+            scene.settle(scene.backup);
+            assertEquals(Set.of(Protection.ERASURE), compare(scene, copy).protections());
+        }
+    }
+
     static Stream<Arguments> changes() {
         return Stream.of(
                 row("a new principal", null, (db, id) -> db.principals().add("new", READER, "")),

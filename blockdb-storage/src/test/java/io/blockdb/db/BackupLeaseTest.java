@@ -93,7 +93,7 @@ class BackupLeaseTest {
     void aRestartAfterACrashUploadsWithinAMinute() throws IOException {
         Host restarted = new Host("restarted");
         assertChangesNothing(restarted.writer);
-        pass(39);
+        pass(29);
         assertChangesNothing(restarted.writer);
         pass(1);
         scene.write();
@@ -156,7 +156,7 @@ class BackupLeaseTest {
         pass(10);
         first.writer.keepLease();
         assertChangesNothing(leader.writer);
-        pass(40);
+        pass(30);
         assertTrue(leader.writer.copy());
     }
 
@@ -196,7 +196,7 @@ class BackupLeaseTest {
     void aTakeoverThatTheHolderOvertakesFails() throws IOException {
         Host clone = new Host("clone");
         assertChangesNothing(clone.writer);
-        pass(40);
+        pass(30);
         scene.bucket.hook((verb, name) -> {
             if (verb.equals("put") && name.startsWith(NOTES)) {
                 scene.bucket.unhook();

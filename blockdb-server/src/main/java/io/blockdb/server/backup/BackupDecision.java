@@ -37,10 +37,17 @@ record BackupDecision(Action action, String reason) {
         PAST,
         /** No server on it has continued this backup. That holds after every restore, also one by an older release. */
         NEW,
+        /** Likewise, but the backup must exist: the directory was restored from it, or another member knows it. */
+        EXPECTING,
         /** A server on it has continued this backup. It may since have been replaced by an older copy of itself. */
         CONTINUED,
         /** Likewise, and it has had all blocks of the backup since this server started. So another server wrote the rest. */
-        MATCHED
+        MATCHED;
+
+        /** Whether an empty bucket means that the backup is away, so that no new one may begin in its place. */
+        boolean expectsBackup() {
+            return this == EXPECTING || this == CONTINUED || this == MATCHED;
+        }
     }
 
     /**
@@ -62,7 +69,7 @@ record BackupDecision(Action action, String reason) {
         if (found == Plain.UNKNOWN) {
             return new BackupDecision(Action.RETRY, url + " could not be compared with this database");
         }
-        if (found == Plain.ABSENT && (standing == Standing.CONTINUED || standing == Standing.MATCHED)) {
+        if (found == Plain.ABSENT && standing.expectsBackup()) {
             return new BackupDecision(Action.RETRY, missingBackup(directory, url));
         }
         return new BackupDecision(Action.PROCEED, "");
@@ -81,7 +88,7 @@ record BackupDecision(Action action, String reason) {
             case NONE -> harmless;
         };
         boolean serves = switch (standing) {
-            case EMPTY, NEW -> false;
+            case EMPTY, NEW, EXPECTING -> false;
             case PAST -> true;
             case CONTINUED -> mayStart;
             case MATCHED -> found.loss() != RecordedLoss.RESTORED_LATER;
@@ -89,14 +96,16 @@ record BackupDecision(Action action, String reason) {
         String consequence = "";
         if (serves && standing != Standing.PAST) {
             consequence = " This server keeps serving, without its backup and its background erasure"
-                    + (mayStart ? "." : ", but will refuse to start again with this backup.url.");
-        } else if (standing == Standing.NEW || standing == Standing.PAST) {
+                    + (mayStart
+                            ? ". Each start compares again."
+                            : ", but will refuse to start again with this backup.url.");
+        } else if (standing != Standing.CONTINUED) {
             consequence = " If you have left blocks out on purpose, with --at or --salvage, set a new backup.url."
                     + " Otherwise decide which history to keep.";
         }
         return new BackupDecision(
                 serves ? Action.SERVE_WITHOUT_BACKUP : Action.REFUSE,
-                describe(earlier.url(), found) + consequence + advise(earlier.url(), difference));
+                describe(earlier.url(), found) + consequence + advise(earlier.url(), difference, serves));
     }
 
     private static boolean isRefusal(BackupConflict conflict) {
@@ -121,18 +130,18 @@ record BackupDecision(Action action, String reason) {
                 : text + " The comparison did not finish (" + difference.failure() + ").";
     }
 
-    private static String advise(String url, BackupDifference difference) {
+    private static String advise(String url, BackupDifference difference, boolean serves) {
         boolean nothingToRepeat =
                 difference.protections().isEmpty() && difference.backup().exact();
         boolean nothingToLose =
-                difference.own().count() == 0 && difference.own().exact();
-        return " To keep this database with all its writes, set a new backup.url and restart"
-                + (nothingToRepeat
-                        ? ""
-                        : ", then repeat the backup's erasures, holds and revocations that were intended")
+                !serves && difference.own().count() == 0 && difference.own().exact();
+        return " To keep this database with all its writes, set a new backup.url on each of its servers and restart"
+                + (nothingToRepeat ? "" : ", then repeat the backup's intended erasures, holds and revocations")
                 + ". To take the backup's history instead"
                 + (nothingToLose ? "" : ", which loses " + difference.own().text())
-                + ", move the data directory away, and run 'blockdb-cli -d DIR restore " + url + "'. "
+                + (serves ? " and all made after this comparison" : "")
+                + ", move the data directory away, and run 'blockdb-cli -d DIR restore " + url
+                + "', with --backup-key if it is encrypted, and with --detached for a staging copy. "
                 + BackupEnd.WHEN_LEFT_BEHIND;
     }
 
@@ -156,8 +165,8 @@ record BackupDecision(Action action, String reason) {
     }
 
     static String missingBackup(Path directory, String url) {
-        return url + " had the backup of this server, and is empty now: a disk is not mounted, or its objects were"
+        return url + " had the backup of this database, and is empty now: a disk is not mounted, or its objects were"
                 + " deleted. The backup resumes when they are back. To begin a new one there, delete "
-                + BackupWriterFile.onDisk(directory).path() + " and restart";
+                + BackupWriterFile.onDisk(directory).path() + " and the same file of any other members, and restart";
     }
 }

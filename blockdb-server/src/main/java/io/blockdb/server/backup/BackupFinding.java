@@ -11,6 +11,7 @@ import io.blockdb.db.copies.ComparedLedger;
 import io.blockdb.service.Task;
 import java.io.IOException;
 import java.util.List;
+import org.slf4j.LoggerFactory;
 
 /** What a server has found at the URL of its continuous backup. {@link BackupDecision} says what follows from it. */
 sealed interface BackupFinding {
@@ -48,6 +49,8 @@ sealed interface BackupFinding {
         for (ComparedLedger ledger : ledgers) {
             String mismatch = end.mismatch(ledger);
             if (mismatch != null) {
+                LoggerFactory.getLogger(BackupFinding.class)
+                        .info("Reading the blocks in which {} differs from this database: {}", end.url(), mismatch);
                 return new Different(
                         mismatch,
                         ContinuousBackup.difference(

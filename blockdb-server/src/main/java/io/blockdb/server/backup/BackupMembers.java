@@ -104,6 +104,10 @@ final class BackupMembers {
         return older.isEmpty() ? token : NO_TOKEN;
     }
 
+    boolean runsOlderRelease(String member) {
+        return older.contains(member);
+    }
+
     /** As {@code BackupHost.inherits}. */
     boolean inherits(String other) {
         if (!knows(other) && exchange(other).stream().anyMatch(answer -> answer.contains(KNOWN))) {

@@ -1,6 +1,7 @@
 package io.blockdb.server.backup;
 
 import io.blockdb.bucket.Bucket;
+import io.blockdb.bucket.Buckets;
 import io.blockdb.db.copies.BackupWriterFile;
 import io.blockdb.server.backup.BackupConflict.Kind;
 import io.blockdb.server.backup.BackupDecision.Standing;
@@ -9,6 +10,7 @@ import io.blockdb.settings.DatabaseSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,12 +24,26 @@ import org.slf4j.LoggerFactory;
 public final class BackupState {
     private static final Logger LOG = LoggerFactory.getLogger(BackupState.class);
 
+    /** A server that has just opened needs this long to compare, or to hear from its leader. Only a longer pause is reported. */
+    private static final Duration USUAL_COMPARISON = Duration.ofSeconds(15);
+
     private final Path directory;
     private final String url;
     private volatile BackupConflict conflict;
 
     /** Whether the database has had all blocks of the backup since this server started. */
     private volatile boolean matched;
+
+    /** Whether the backup may have a hold that the database lacks, as far as this server knows. */
+    private volatile boolean uncompared;
+
+    private volatile @Nullable Long openedNanos;
+
+    /** Whether the check before the start has found the present divergence. Reading a large one again would take long. */
+    private volatile boolean divergedAtStart;
+
+    /** Whether the file may still hold a conflict with another URL. */
+    private boolean fileOutdated = true;
 
     /** False if the conflict could not be written, so that a missing file is not the operator's doing. */
     private boolean stored = true;
@@ -37,6 +53,7 @@ public final class BackupState {
         this.directory = config.get(DatabaseSettings.DATA_DIR).toAbsolutePath().normalize();
         this.url = bucket == null ? "" : bucket.url();
         this.conflict = bucket == null ? BackupConflict.none(url) : readConflict(directory, url);
+        this.uncompared = bucket != null && standing().expectsBackup();
     }
 
     /** Takes over a refusal that release 0.5.0 has recorded in another file, but not its advice to restore. */
@@ -47,7 +64,7 @@ public final class BackupState {
             String reason = "the continuous backup " + url + " has blocks that this database lacks. To keep this"
                     + " database with all its writes, set a new backup.url";
             new BackupConflict(Kind.REFUSED, url, reason).writeTo(directory);
-            file.write(new BackupWriterFile.Content(old.id(), url, old.keyId(), "", old.encrypts()));
+            file.write(new BackupWriterFile.Content(old.id(), url, old.keyId(), "", old.encrypts(), ""));
         }
         return BackupConflict.read(directory, url);
     }
@@ -70,24 +87,59 @@ public final class BackupState {
         if (Files.exists(directory.resolve("PAST"))) {
             return Standing.PAST;
         }
-        if (!BackupWriterFile.onDisk(directory).read().url().equals(url)) {
-            return Standing.NEW;
+        BackupWriterFile.Content seen = BackupWriterFile.onDisk(directory).read();
+        if (!seen.url().equals(url)) {
+            return isSamePlace(seen.origin(), url) ? Standing.EXPECTING : Standing.NEW;
         }
         return matched ? Standing.MATCHED : Standing.CONTINUED;
     }
 
-    /** Why nothing may be erased in the background, or null. The other history may get a hold at any time. */
+    /** The command line and the settings may spell one directory differently. */
+    private static boolean isSamePlace(String one, String other) {
+        return Buckets.isUrl(one) || Buckets.isUrl(other)
+                ? one.equals(other)
+                : Path.of(one).normalize().equals(Path.of(other).normalize());
+    }
+
+    /** For {@code Options.withErasurePause}. An erasure cannot be undone, and the backup may have a hold that forbids it. */
     public @Nullable String whyErasurePauses() {
-        return conflict.kind() == Kind.DIVERGED
-                ? "the continuous backup " + url + " has blocks that this database lacks. Set a new backup.url, or"
-                        + " restore that backup"
-                : null;
+        if (conflict.kind() == Kind.DIVERGED || conflict.kind() == Kind.REFUSED) {
+            return "the continuous backup " + url + " has blocks that this database lacks. Set a new backup.url, or"
+                    + " restore that backup";
+        }
+        if (!uncompared) {
+            return null;
+        }
+        Long opened = openedNanos;
+        return opened == null || System.nanoTime() - opened < USUAL_COMPARISON.toNanos()
+                ? ""
+                : "the continuous backup " + url + " may have a hold that this database lacks. Erasing resumes when"
+                        + " the backup works again";
+    }
+
+    void recordOpened() {
+        openedNanos = System.nanoTime();
+    }
+
+    /** The background erasure need not wait for a comparison any more. */
+    void endUncompared() {
+        uncompared = false;
+    }
+
+    void recordDivergenceAtStart(String reason) {
+        record(Kind.DIVERGED, reason);
+        divergedAtStart = true;
+    }
+
+    boolean hasDivergedAtStart() {
+        return divergedAtStart;
     }
 
     /** A full or read-only disk does not change a decision, which then holds until the server stops. */
     synchronized void record(Kind kind, String reason) {
         BackupConflict next = new BackupConflict(kind, url, reason);
-        if (!next.equals(conflict)) {
+        if (!next.equals(conflict) || fileOutdated) {
+            fileOutdated = false;
             try {
                 next.writeTo(directory);
                 stored = true;
@@ -101,6 +153,7 @@ public final class BackupState {
 
     /** The database has all blocks of the backup. So has an idle clone, whose conflict therefore stays. */
     synchronized void recordMatch() {
+        uncompared = false;
         matched = true;
         if (conflict.kind() != Kind.CLONED) {
             record(Kind.NONE, "");
@@ -109,7 +162,7 @@ public final class BackupState {
 
     /** This server or its cluster writes the backup, which ends every conflict. */
     synchronized void recordUpload() {
-        matched = true;
+        recordMatch();
         record(Kind.NONE, "");
     }
 

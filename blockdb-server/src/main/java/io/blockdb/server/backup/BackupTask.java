@@ -190,6 +190,7 @@ public final class BackupTask implements AutoCloseable {
         all.forEach(duties.ofServer()::add);
         if (backup != null) {
             Duty.start("backup-maintenance", null, List.of(erasing, locking, packing));
+            var unused = node.opened().thenRun(state::recordOpened);
             leasing.start();
             copying.start();
             copying.wake();
@@ -303,18 +304,29 @@ public final class BackupTask implements AutoCloseable {
         return backup != null;
     }
 
+    /** The state in {@code /health}. */
+    public String stateName() {
+        if (hasStopped() || !startCheck.ahead().isEmpty()) {
+            return "stopped";
+        }
+        if (!problem().isEmpty()) {
+            return isWaiting() ? "waiting" : "failing";
+        }
+        return uploader.hasBegun() ? "active" : "standby";
+    }
+
     /** Whether this node writes the backup now. */
-    public boolean isActive() {
+    private boolean isActive() {
         return uploader.leads() && !isWaiting();
     }
 
     /** Whether this node would write the backup, but another database does. */
-    public boolean isWaiting() {
+    private boolean isWaiting() {
         return !otherWriter.isEmpty();
     }
 
     /** Whether only a new start with other settings helps. */
-    public boolean hasStopped() {
+    private boolean hasStopped() {
         return !stopped.isEmpty();
     }
 
@@ -332,6 +344,7 @@ public final class BackupTask implements AutoCloseable {
     public String problem() {
         return Stream.of(
                         sentence("has stopped", stopped),
+                        sentence("has stopped", startCheck.ahead()),
                         sentence("fails, and is tried again", copying.failure()),
                         sentence("waits", otherWriter),
                         sentence("is damaged, and not yet repaired", finding(BucketMaintenance::damage)),
@@ -457,6 +470,9 @@ public final class BackupTask implements AutoCloseable {
             return StepResult.STANDBY;
         }
         members.exchangeTokens();
+        if (members.runsOlderRelease(node.leaderId())) {
+            state.endUncompared(); // That leader reports no match. It stops this member if the backup is ahead.
+        }
         if (node.leaderId().equals(node.nodeId())) {
             startCheck.tellMembers(!hasStopped() && !writer.restorableBlocks().isEmpty());
             if (!hasStopped()) {

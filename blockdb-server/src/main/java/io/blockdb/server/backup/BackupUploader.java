@@ -33,6 +33,7 @@ final class BackupUploader {
     private final MemberCopies copies;
 
     private volatile boolean leads;
+    private volatile boolean begun;
 
     /** The bucket has all that was written before this time. Until a leader's first upload, it is when that node started or last followed. */
     private volatile long completeNanos = System.nanoTime();
@@ -86,6 +87,7 @@ final class BackupUploader {
         if (leader != leads) {
             uploadAtNanos = begin;
             writer.forget();
+            begun = false;
             leads = leader;
             members.exchangeTokens(); // Before the first note, which a successor must recognise.
         }
@@ -126,9 +128,11 @@ final class BackupUploader {
     }
 
     private StepResult upload(ContinuousBackup writer, long begin, boolean last) throws IOException {
-        boolean complete = writer.copy();
+        writer.watch();
         compared = true;
         state.recordUpload();
+        begun = true;
+        boolean complete = writer.copy();
         if (!complete) {
             uploadAtNanos = begin + Math.min(interval.toNanos(), HURRY.toNanos());
             return StepResult.MORE;
@@ -182,6 +186,11 @@ final class BackupUploader {
     /** Whether this server was the leader in the last round. */
     boolean leads() {
         return leads;
+    }
+
+    /** Whether this server leads, and has got the lease since it does. */
+    boolean hasBegun() {
+        return begun;
     }
 
     boolean isLastUploadDone() {

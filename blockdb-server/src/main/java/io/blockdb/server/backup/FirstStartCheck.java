@@ -163,7 +163,11 @@ public final class FirstStartCheck {
             throw new BackupRefusedException(decision.reason());
         }
         if (decision.action() == Action.SERVE_WITHOUT_BACKUP) {
-            state.record(Kind.DIVERGED, decision.reason());
+            if (config.clustered()) {
+                state.record(Kind.DIVERGED, decision.reason()); // The leader judges what the cluster has committed.
+            } else {
+                state.recordDivergenceAtStart(decision.reason());
+            }
             LOG.warn("{}", decision.reason());
         }
     }

@@ -8,6 +8,7 @@ import io.blockdb.db.BackupRefusedException;
 import io.blockdb.db.ContinuousBackup;
 import io.blockdb.db.copies.BackupEnd;
 import io.blockdb.server.backup.BackupConflict.Kind;
+import io.blockdb.server.backup.BackupDecision.Standing;
 import io.blockdb.server.backup.BackupFinding.Different;
 import io.blockdb.server.backup.BackupFinding.Plain;
 import io.blockdb.server.node.Node;
@@ -36,6 +37,9 @@ final class LateStartCheck {
 
     /** The leader's {@link BackupConflict} follows. Releases up to 0.5.0 fail to read it. */
     private static final String CONFLICT_TOPIC = "backup-conflict?";
+
+    /** A URL follows. A member that knows of a backup there repeats the question. Releases up to 0.5.0 fail to read it. */
+    private static final String EXPECTED_TOPIC = "backup-expected?";
 
     /** One failed request must not stop a cluster whose fork may be harmless. */
     private static final int ATTEMPTS = 3;
@@ -67,6 +71,11 @@ final class LateStartCheck {
         this.members = members;
         node.answerAbout(
                 AHEAD_TOPIC, question -> CompletableFuture.completedFuture((AHEAD_TOPIC + ahead()).getBytes(UTF_8)));
+        node.answerAbout(
+                EXPECTED_TOPIC,
+                question -> Task.later(
+                        ForkJoinPool.commonPool(),
+                        () -> (state.standing().expectsBackup() ? EXPECTED_TOPIC + state.url() : "").getBytes(UTF_8)));
         listen(CONFLICT_TOPIC, text -> adopt(BackupConflict.parse(text)));
         listen(STOP_TOPIC, reason -> {
             // A member that has a new URL already must be able to start again.
@@ -94,11 +103,14 @@ final class LateStartCheck {
      * @throws IOException if the comparison must be repeated
      */
     boolean compare() throws IOException {
+        if (state.hasDivergedAtStart()) {
+            throw new BackupRefusedException(state.conflict().reason());
+        }
         BackupFinding found = find(Objects.requireNonNull(bucket));
         if (state.conflict().kind() == Kind.REFUSED_AS_FOUNDER) {
             state.record(Kind.NONE, ""); // The cluster has formed from other ledgers.
         }
-        BackupDecision decision = BackupDecision.of(state.directory(), state.standing(), state.conflict(), found);
+        BackupDecision decision = BackupDecision.of(state.directory(), standing(found), state.conflict(), found);
         String reason = decision.reason();
         switch (decision.action()) {
             case PROCEED -> {
@@ -120,6 +132,17 @@ final class LateStartCheck {
             }
         }
         return found == Plain.MATCHING;
+    }
+
+    /** A new member whose backup disk is not mounted has never seen the backup. */
+    private Standing standing(BackupFinding found) throws IOException {
+        Standing own = state.standing();
+        String question = EXPECTED_TOPIC + state.url();
+        return own == Standing.NEW
+                        && found == Plain.ABSENT
+                        && members.askAll(question).containsValue(question)
+                ? Standing.EXPECTING
+                : own;
     }
 
     private BackupFinding find(Bucket bucket) throws IOException {

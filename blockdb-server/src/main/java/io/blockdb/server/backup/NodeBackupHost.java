@@ -181,7 +181,7 @@ final class NodeBackupHost implements BackupHost {
     public void beforeNewBackup() throws IOException {
         Map<String, String> answers = compareKeys();
         requireKeyIfEncrypting();
-        if (!isNewToBackup()) {
+        if (state.standing().expectsBackup()) {
             throw new IOException(BackupDecision.missingBackup(file.root(), url)); // It has gone since the comparison.
         }
         remembered = false;
@@ -208,7 +208,7 @@ final class NodeBackupHost implements BackupHost {
     /** Records that the URL has a backup. */
     synchronized void rememberBackup() throws IOException {
         if (!remembered) {
-            update(before -> new Content(before.id(), url, keyId, "", before.encrypts() || !keyId.isEmpty()));
+            update(before -> new Content(before.id(), url, keyId, "", before.encrypts() || !keyId.isEmpty(), ""));
         }
         remembered = true;
     }

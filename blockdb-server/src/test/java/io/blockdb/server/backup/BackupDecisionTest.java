@@ -42,6 +42,8 @@ class BackupDecisionTest {
               NEW       | REFUSED            | ABSENT    | REFUSE
               NEW       | REFUSED_AS_FOUNDER | MATCHING  | PROCEED
               NEW       | DIVERGED           | ABSENT    | PROCEED
+              EXPECTING | NONE               | ABSENT    | RETRY
+              EXPECTING | NONE               | MATCHING  | PROCEED
               CONTINUED | NONE               | ABSENT    | RETRY
               CONTINUED | NONE               | UNKNOWN   | RETRY
               CONTINUED | NONE               | MATCHING  | PROCEED
@@ -77,6 +79,7 @@ class BackupDecisionTest {
               CONTINUED | REFUSED  | 0          | ERASURE             | RECOVERED      | REFUSE
               NEW       | NONE     | 50         |                     | NONE           | REFUSE
               NEW       | NONE     | 0          |                     | RECOVERED      | REFUSE
+              EXPECTING | NONE     | 50         |                     | NONE           | REFUSE
               PAST      | NONE     | 0          | ERASURE             | RESTORED_LATER | SERVE_WITHOUT_BACKUP
               MATCHED   | NONE     | 0          | ERASURE             | NONE           | SERVE_WITHOUT_BACKUP
               MATCHED   | NONE     | 50         |                     | RESTORED_LATER | REFUSE
@@ -96,7 +99,9 @@ class BackupDecisionTest {
                 "Only if no other server does, delete it")) {
             assertTrue(decision.reason().contains(part), decision.reason());
         }
-        assertEquals(own == null || own > 0, decision.reason().contains("which loses"));
+        assertEquals(
+                own == null || own > 0 || expected != Action.REFUSE,
+                decision.reason().contains("which loses"));
     }
 
     @Test

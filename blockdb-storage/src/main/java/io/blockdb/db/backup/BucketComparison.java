@@ -18,6 +18,7 @@ import io.blockdb.db.rules.ClientWrites;
 import io.blockdb.db.rules.CredentialsTable;
 import io.blockdb.db.rules.KeysTable;
 import io.blockdb.db.rules.PrincipalsTable;
+import io.blockdb.io.SequenceSet;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.proof.EntryLeaf;
 import java.io.IOException;
@@ -29,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Finds where some ledgers and their continuous backup part, and reads what each side has from there on. It writes nothing. The work
@@ -62,6 +64,9 @@ public final class BucketComparison {
         /** The ledger's frames from {@link #common} on. */
         Iterator<byte[]> frames = Collections.emptyIterator();
 
+        /** The common entries that the ledger's own blocks erase. Null until the backup has an erasure. */
+        private @Nullable SequenceSet erased;
+
         Position(ComparedLedger ledger) {
             this.ledger = ledger;
         }
@@ -75,6 +80,34 @@ public final class BucketComparison {
                 common += ledger.parse(frames.next()).hash().equals(block.hash()) ? 1 : 0;
             }
             return ++read == common;
+        }
+
+        /** Whether the ledger has erased the same value after they parted, as both sides do under a retention rule. */
+        boolean hasErased(long sequence) throws IOException {
+            if (erased == null) {
+                erased = readErasures();
+            }
+            return erased.contains(sequence);
+        }
+
+        private SequenceSet readErasures() throws IOException {
+            SequenceSet found = new SequenceSet();
+            long commonEntries = Long.MAX_VALUE;
+            for (long height = common; height < ledger.blocks(); ) {
+                for (byte[] frame : ledger.frames().read(height, ledger.blocks())) {
+                    LedgerBlock block = ledger.parse(frame);
+                    commonEntries = Math.min(commonEntries, block.header().firstSequence());
+                    for (int i = 0; i < block.entryCount(); i++) {
+                        EntryLeaf leaf = block.leaf(i);
+                        // A later sequence names another entry on each side.
+                        if (leaf.isOf(SystemTables.ERASURES) && erasedBy(leaf) < commonEntries) {
+                            found.add(erasedBy(leaf));
+                        }
+                    }
+                    height++;
+                }
+            }
+            return found;
         }
     }
 
@@ -169,16 +202,21 @@ public final class BucketComparison {
                 if (height == each.read && !each.advance(block)) {
                     backupWrites += ClientWrites.countIn(block);
                     backupBytes += block.frameLength();
-                    addProtections(block);
+                    addProtections(block, each);
                 }
             }
         }
     }
 
-    private void addProtections(LedgerBlock block) throws IOException {
+    private static long erasedBy(EntryLeaf erasure) {
+        byte[] key = erasure.key();
+        return SystemTables.erasedSequence(key, 0, key.length);
+    }
+
+    private void addProtections(LedgerBlock block, Position own) throws IOException {
         for (int i = 0; i < block.entryCount(); i++) {
             EntryLeaf leaf = block.leaf(i);
-            if (leaf.isOf(SystemTables.ERASURES)) {
+            if (leaf.isOf(SystemTables.ERASURES) && !own.hasErased(erasedBy(leaf))) {
                 protections.add(Protection.ERASURE);
             } else if (leaf.isOf(SystemTables.HOLDS)) {
                 protections.add(Protection.HOLD);

@@ -67,11 +67,9 @@ public final class BucketFiles {
         if (!new BucketMark(objects).isRightOrMissing()) {
             damage.add(new CorruptionException(BucketMark.NAME, 0, 0, "the mark is damaged"));
         }
-        if (objects.cipher().isOn()) {
-            sink.put(
-                    DataDirectory.BACKUP_WRITER,
-                    BackupWriterFile.Content.NONE.encrypting().bytes());
-        }
+        sink.put(
+                DataDirectory.BACKUP_WRITER,
+                new BackupWriterFile.Content("", "", "", "", objects.cipher().isOn(), objects.url()).bytes());
         note(BucketNote.WRITER);
         note(BucketNote.BREAKS);
         BucketNote members = note(BucketNote.MEMBERS);

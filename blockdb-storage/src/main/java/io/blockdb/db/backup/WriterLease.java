@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class WriterLease {
     private static final Duration RENEWAL = Duration.ofSeconds(10);
-    private static final Duration EXPIRY = Duration.ofSeconds(40);
+    private static final Duration EXPIRY = Duration.ofSeconds(30);
     private static final Duration SLOW_RENEWAL = Duration.ofMinutes(1);
 
     /** Also holds for every note with another name, so that a server that restarts gets its lease back before a restored copy. */
@@ -122,6 +122,10 @@ final class WriterLease {
     }
 
     private String whyWaiting(Observation seen) throws IOException {
+        if (seen.note.damaged() != null) {
+            return "the lease on " + objects.url() + " is corrupt, so its holder is unknown. Uploads resume if nobody"
+                    + " replaces it for " + seen.expiry.toMinutes() + " minutes";
+        }
         if (hasOurName(seen.note)) {
             return "another process holds the lease on " + objects.url() + " under this server's name, which is normal"
                     + " after a crash. Uploads resume if the lease is not renewed for " + seen.expiry.toSeconds()

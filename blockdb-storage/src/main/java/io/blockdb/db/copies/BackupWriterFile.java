@@ -13,12 +13,12 @@ import java.nio.file.Path;
 /**
  * The file in which a server remembers its continuous backup. It has one line for each part of its {@link Content}.
  *
- * <p>A backup copy and a restored directory get only the line that demands encryption, so they never pass for the server itself.
+ * <p>A backup copy and a restored directory get neither the id nor the URL, so they never pass for the server itself.
  *
  * <p>Threading: any thread reads, and one at a time writes.
  */
 public record BackupWriterFile(FileSystem fileSystem, Path root) {
-    private static final int LINES = 5;
+    private static final int LINES = 6;
     private static final int LENGTH_MAX = 64 << 10;
     private static final String ENCRYPTED = "encrypted";
 
@@ -30,22 +30,23 @@ public record BackupWriterFile(FileSystem fileSystem, Path root) {
      * @param keyId of the key that encrypted it
      * @param refusal why release 0.5.0 has refused to start with that URL. Later ones use the file {@code BACKUP_CONFLICT}
      * @param encrypts whether this database has had a backup key, so that it must not go on without one
+     * @param origin the continuous backup from which the directory was restored, until a server on it has seen any
      */
-    public record Content(String id, String url, String keyId, String refusal, boolean encrypts) {
+    public record Content(String id, String url, String keyId, String refusal, boolean encrypts, String origin) {
         /** Of a directory that has no file. */
-        public static final Content NONE = new Content("", "", "", "", false);
+        public static final Content NONE = new Content("", "", "", "", false, "");
 
         public Content withId(String other) {
-            return new Content(other, url, keyId, refusal, encrypts);
+            return new Content(other, url, keyId, refusal, encrypts, origin);
         }
 
         /** Adds the demand for encryption. */
         public Content encrypting() {
-            return new Content(id, url, keyId, refusal, true);
+            return new Content(id, url, keyId, refusal, true, origin);
         }
 
         public byte[] bytes() {
-            return String.join("\n", id, url, keyId, refusal, encrypts ? ENCRYPTED : "")
+            return String.join("\n", id, url, keyId, refusal, encrypts ? ENCRYPTED : "", origin)
                     .getBytes(UTF_8);
         }
     }
@@ -68,7 +69,12 @@ public record BackupWriterFile(FileSystem fileSystem, Path root) {
             int length = Math.max(0, file.read(0, bytes, 0, bytes.length));
             String[] lines = (new String(bytes, 0, length, UTF_8) + "\n".repeat(LINES)).split("\r?\n", -1);
             return new Content(
-                    lines[0], lines[1], lines[2], lines[3], !lines[2].isEmpty() || lines[4].equals(ENCRYPTED));
+                    lines[0],
+                    lines[1],
+                    lines[2],
+                    lines[3],
+                    !lines[2].isEmpty() || lines[4].equals(ENCRYPTED),
+                    lines[5]);
         }
     }
 

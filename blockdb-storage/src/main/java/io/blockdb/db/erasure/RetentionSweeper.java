@@ -210,7 +210,7 @@ public final class RetentionSweeper {
         pauses.add(reason);
     }
 
-    /** Why nothing may be erased in the background now. Null if it may, or if no rule erases anyway. */
+    /** Why nothing may be erased in the background now. Null if it may, or if no rule erases anyway. Empty for a usual pause. */
     private @Nullable String pause() throws IOException {
         if (state.level() < RetentionTable.LEVEL || tasks(views.now()).isEmpty()) {
             return null;
@@ -221,14 +221,15 @@ public final class RetentionSweeper {
                 : pauses.stream()
                         .map(Supplier::get)
                         .filter(Objects::nonNull)
-                        .findFirst()
+                        .min(Comparator.comparing(String::isEmpty))
                         .orElse(null);
     }
 
     private @Nullable String reportedPause() {
         try {
             // A read-only process, such as doctor, reports what the server of the directory would do.
-            return replication == null && !readOnly ? null : pause();
+            String reason = replication == null && !readOnly ? null : pause();
+            return reason == null || reason.isEmpty() ? null : reason;
         } catch (IOException | IllegalStateException e) {
             LOG.debug("it is not known whether erasing is paused", e);
             return null;
@@ -343,7 +344,7 @@ public final class RetentionSweeper {
             }
             return "one has been due for " + hours + (hours == 1 ? " hour. " : " hours. ")
                     + Objects.requireNonNullElse(
-                            pause(),
+                            reportedPause(),
                             "If the clock is right, call retention().eraseDue() before closing, or run 'erase --due'");
         } catch (IOException | RuntimeException e) {
             LOG.debug("it is not known whether values are due", e); // Nothing may keep the database from closing.

@@ -114,7 +114,7 @@ record HealthResource(
             ClockHealth.write(json, monitoring.metrics().clocks(stats == null ? 0 : stats.headTimestamp()));
             if (backup.isOn()) {
                 json.writeObjectFieldStart("backup");
-                json.writeStringField("state", backupState());
+                json.writeStringField("state", backup.stateName());
                 json.writeNumberField("lag_ms", backup.lag().toMillis());
                 if (!backup.keyId().isEmpty()) {
                     json.writeStringField("key_id", backup.keyId());
@@ -186,13 +186,6 @@ record HealthResource(
                 .filter(problem -> status.healthy())
                 .map(problem -> new NodeStatus(status.state(), problem))
                 .orElse(status);
-    }
-
-    private String backupState() {
-        if (!backup.problem().isEmpty()) {
-            return backup.hasStopped() ? "stopped" : backup.isWaiting() ? "waiting" : "failing";
-        }
-        return backup.isActive() ? "active" : "standby";
     }
 
     /** A server is not healthy while an anchor knows another history. */

@@ -315,6 +315,20 @@ class FirstStartTest {
         assertTrue(machine.awaitFailure().getMessage().contains("is ahead"));
     }
 
+    @Test
+    void aRestoredCopyBeginsNoBackupInAnEmptyMountPoint() throws Exception {
+        start();
+        await(() -> BackupWriterFile.onDisk(machine.directory).read().url(), url -> !url.isEmpty());
+        copyAndErase();
+        restoreTheCopy();
+        Files.move(bucket, root.resolve("away"));
+        start();
+        await(() -> machine.get("/health"), health -> health.body().contains("is empty now"));
+
+        Files.move(root.resolve("away"), bucket);
+        assertTrue(machine.awaitFailure().getMessage().contains("is ahead"));
+    }
+
     private void hideTheBucket() throws IOException {
         Files.move(bucket, root.resolve("away"));
         Files.writeString(bucket, "a file is in the way");

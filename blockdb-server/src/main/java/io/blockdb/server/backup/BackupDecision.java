@@ -37,7 +37,7 @@ record BackupDecision(Action action, String reason) {
         PAST,
         /** No server on it has continued this backup. That holds after every restore, also one by an older release. */
         NEW,
-        /** Likewise, but the backup must exist: the directory was restored from it, or another member knows it. */
+        /** Likewise, but the backup must exist: the restored database had it, or another member knows it. */
         EXPECTING,
         /** A server on it has continued this backup. It may since have been replaced by an older copy of itself. */
         CONTINUED,

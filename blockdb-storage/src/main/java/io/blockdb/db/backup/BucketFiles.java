@@ -69,7 +69,8 @@ public final class BucketFiles {
         }
         sink.put(
                 DataDirectory.BACKUP_WRITER,
-                new BackupWriterFile.Content("", "", "", "", objects.cipher().isOn(), objects.url()).bytes());
+                BackupWriterFile.Content.ofCopy(objects.cipher().isOn(), objects.url())
+                        .bytes());
         note(BucketNote.WRITER);
         note(BucketNote.BREAKS);
         BucketNote members = note(BucketNote.MEMBERS);

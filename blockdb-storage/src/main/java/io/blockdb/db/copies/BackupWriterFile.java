@@ -13,7 +13,7 @@ import java.nio.file.Path;
 /**
  * The file in which a server remembers its continuous backup. It has one line for each part of its {@link Content}.
  *
- * <p>A backup copy and a restored directory get neither the id nor the URL, so they never pass for the server itself.
+ * <p>A backup copy and a restored directory get only {@link Content#ofCopy}, so they never pass for the server itself.
  *
  * <p>Threading: any thread reads, and one at a time writes.
  */
@@ -30,11 +30,16 @@ public record BackupWriterFile(FileSystem fileSystem, Path root) {
      * @param keyId of the key that encrypted it
      * @param refusal why release 0.5.0 has refused to start with that URL. Later ones use the file {@code BACKUP_CONFLICT}
      * @param encrypts whether this database has had a backup key, so that it must not go on without one
-     * @param origin the continuous backup from which the directory was restored, until a server on it has seen any
+     * @param origin the continuous backup of the database that was copied or restored, until a server here has seen one
      */
     public record Content(String id, String url, String keyId, String refusal, boolean encrypts, String origin) {
         /** Of a directory that has no file. */
         public static final Content NONE = new Content("", "", "", "", false, "");
+
+        /** Of a backup copy or a restored directory. */
+        public static Content ofCopy(boolean encrypts, String origin) {
+            return new Content("", "", "", "", encrypts, origin);
+        }
 
         public Content withId(String other) {
             return new Content(other, url, keyId, refusal, encrypts, origin);
@@ -89,10 +94,11 @@ public record BackupWriterFile(FileSystem fileSystem, Path root) {
                 bytes.length);
     }
 
-    /** Lets a backup copy or a restored directory demand encryption exactly if this directory does. */
+    /** Lets a backup copy or a restored directory expect the continuous backup and its encryption as this directory does. */
     public void passOn(Path to) throws IOException {
         BackupWriterFile target = new BackupWriterFile(fileSystem, to);
-        Content wanted = read().encrypts() ? Content.NONE.encrypting() : Content.NONE;
+        Content own = read();
+        Content wanted = Content.ofCopy(own.encrypts(), own.url().isEmpty() ? own.origin() : own.url());
         if (!target.read().equals(wanted)) {
             target.write(wanted);
         }

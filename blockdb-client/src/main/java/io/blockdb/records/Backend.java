@@ -7,6 +7,7 @@ import io.blockdb.client.Table;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.proof.Receipt;
+import io.blockdb.proof.VerifierKey;
 import io.blockdb.records.LedgerException.Reason;
 import java.util.List;
 import java.util.Map;
@@ -49,6 +50,9 @@ interface Backend {
 
     /** The number of shards; 1 for a single ledger. */
     int shards();
+
+    /** The public key in the first block of shard 0. Every copy of the database has it, however old, and no other database does. */
+    VerifierKey firstKey();
 
     Revisions history(Key key, int size, @Nullable String cursor);
 

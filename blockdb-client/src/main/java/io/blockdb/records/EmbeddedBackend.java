@@ -15,6 +15,7 @@ import io.blockdb.db.TableInfo;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.db.WriteBatch;
 import io.blockdb.proof.Receipt;
+import io.blockdb.proof.VerifierKey;
 import io.blockdb.records.LedgerException.Reason;
 import io.blockdb.service.ErrorCode;
 import java.io.IOException;
@@ -98,6 +99,11 @@ record EmbeddedBackend(BlockDb db) implements Backend {
             }
             return found;
         });
+    }
+
+    @Override
+    public VerifierKey firstKey() {
+        return call(() -> db.keys().get(0).key());
     }
 
     @Override

@@ -7,6 +7,7 @@ import io.blockdb.db.JsonObjects;
 import io.blockdb.records.LedgerException.Reason;
 import io.blockdb.service.Bookkeeping;
 import io.blockdb.service.SourceRecords;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -44,7 +45,10 @@ record Markers(Backend ledger) {
                                 + TABLE.name(),
                         null);
             }
-            writeOnce(List.of(), key, tagged(key, Map.of("id", UUID.randomUUID().toString())), Author.NONE);
+            // A copy from before this write gets the same id, so the relay records its loss and does not take it for
+            // another ledger.
+            UUID id = UUID.nameUUIDFromBytes(ledger.firstKey().toString().getBytes(StandardCharsets.UTF_8));
+            writeOnce(List.of(), key, tagged(key, Map.of("id", id.toString())), Author.NONE);
             found = ledger.find(key);
         }
         return found.map(Backend.Found::value)

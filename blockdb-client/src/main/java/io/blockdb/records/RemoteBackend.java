@@ -25,6 +25,7 @@ import io.blockdb.db.TableInfo;
 import io.blockdb.proof.ProvedEntry;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.ShardLayout;
+import io.blockdb.proof.VerifierKey;
 import io.blockdb.records.LedgerException.Reason;
 import io.blockdb.service.Cut;
 import io.blockdb.service.ErrorCode;
@@ -153,6 +154,11 @@ final class RemoteBackend implements Backend {
             }
             return found;
         });
+    }
+
+    @Override
+    public VerifierKey firstKey() {
+        return call(() -> client.call(ProofCalls.USUAL.keys()).get(0).key());
     }
 
     @Override

@@ -134,6 +134,24 @@ class RelayLossTest {
     }
 
     @Test
+    void aCopyFromBeforeTheFirstRelayedChangeHasALossToo() throws Exception {
+        open("data");
+        loseAChange("data", "copy");
+        assertTrue(refusal().endsWith(ACCEPT));
+        assertEquals(Recording.Kind.RESTORED, recording().breaks().get(0).kind());
+    }
+
+    @Test
+    void anotherLedgerGetsNoRecordOfALoss() throws Exception {
+        open("data");
+        relay("kept");
+        database.close();
+        open("other");
+        assertTrue(refusal().contains("belongs to another ledger"));
+        assertEquals(List.of(), recording().breaks());
+    }
+
+    @Test
     void noRowMovesUntilTheLossIsRecorded() throws Exception {
         open("data");
         relay("kept");

@@ -129,7 +129,7 @@ final class SharedDatabaseProvider implements DatabaseProvider, AutoCloseable {
         try {
             return work.with(new EmbeddedDatabase(open));
         } finally {
-            OneShotDatabaseProvider.warnOfNewLevel(open, messages);
+            OneShotDatabaseProvider.warnOfNoDowngrade(open, messages);
         }
     }
 

@@ -113,7 +113,7 @@ public final class ShardLedger {
         return state.level();
     }
 
-    /** Says once that a write since the open has raised the level past what an earlier release of this ledger knows. */
+    /** Says once that an earlier release can no longer open this ledger, because of a new level or of packing since the open. */
     public Optional<String> takeDowngradeWarning() {
         return state.downgradeWarning().take();
     }

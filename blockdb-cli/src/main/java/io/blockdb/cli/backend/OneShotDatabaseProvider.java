@@ -103,13 +103,13 @@ public final class OneShotDatabaseProvider implements DatabaseProvider {
                 return work.with(new EmbeddedDatabase(
                         db, () -> shardNoted = shardNoted || SingleShardGuard.note(db, directory, messages)));
             } finally {
-                warnOfNewLevel(db, messages);
+                warnOfNoDowngrade(db, messages);
             }
         }
     }
 
     /** The command line has no log, so it prints this warning of the engine, also after a command that has failed. */
-    public static void warnOfNewLevel(BlockDb db, ErrorOutput messages) {
+    public static void warnOfNoDowngrade(BlockDb db, ErrorOutput messages) {
         db.shard().takeDowngradeWarning().ifPresent(messages::warning);
     }
 

@@ -54,7 +54,11 @@ public final class PackCommand extends BaseCommand {
     private void pack(BlockDb db, String name) throws IOException {
         OneShotDatabaseProvider.reportRecovery(db, messages());
         Stats before = db.stats();
-        db.pack();
+        try {
+            db.pack();
+        } finally {
+            OneShotDatabaseProvider.warnOfNoDowngrade(db, messages());
+        }
         out().line(
                         before.ledgerSegments() < 2
                                 ? name + " has no full segment yet. Packing is on"

@@ -296,7 +296,10 @@ public final class SegmentPacker {
         }
         checkRoom(fileSystem.size(path));
         if (!marked) {
-            PackingMark.PACKED.set(fileSystem, directory, true);
+            if (!PackingMark.PACKED.isIn(fileSystem, directory)) {
+                PackingMark.PACKED.set(fileSystem, directory, true);
+                state.downgradeWarning().packed();
+            }
             state.ledger().recordHead();
             marked = true;
         }

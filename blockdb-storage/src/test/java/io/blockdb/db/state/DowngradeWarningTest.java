@@ -24,15 +24,25 @@ class DowngradeWarningTest {
     void namesTheNewestReleaseThatLosesTheLedger(String creator, int before, int after, String release) {
         assertEquals(
                 release,
-                DowngradeWarning.text("blockdb " + creator, before, after)
+                DowngradeWarning.Change.ofLevel(before, after)
+                        .warning("blockdb " + creator)
                         .map(text -> text.replaceAll(".*BlockDB (\\S+) and older.*", "$1"))
                         .orElse(null));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0.1.0, true", "0.4.0, true", "0.5.0, false"})
+    void packingConcernsLedgersFromBeforeItExisted(String creator, boolean warns) {
+        assertEquals(
+                warns,
+                DowngradeWarning.Change.PACKING.warning("blockdb " + creator).isPresent());
     }
 
     @Test
     void knowsThisRelease() {
         assertTrue(
-                DowngradeWarning.text(LevelTable.WRITER, 1, LevelTable.LEVEL + 1)
+                DowngradeWarning.Change.ofLevel(1, LevelTable.LEVEL + 1)
+                        .warning(LevelTable.WRITER)
                         .isPresent(),
                 "add this release to DowngradeWarning.RELEASES");
     }

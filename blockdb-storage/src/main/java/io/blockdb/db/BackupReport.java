@@ -23,8 +23,8 @@ import java.util.stream.IntStream;
  * @param withKeys whether the backup contains private keys
  * @param recorded whether the database remembers the backup; it cannot if it is open read-only
  * @param shards the report of each shard; empty for a database with one ledger
- * @param segmentsShared number of ledger segments that are hard links to the database's files. The backup does not protect them
- *     against corruption
+ * @param segmentsShared number of ledger segments that are hard links, for lack of room, to files of the database or of another
+ *     backup. Corruption of such a file hits both
  */
 public record BackupReport(
         LedgerId ledgerId,
@@ -135,13 +135,14 @@ public record BackupReport(
         return shards.stream().map(shard -> Long.toString(shard.blocks - 1)).collect(Collectors.joining("."));
     }
 
-    /** What to tell the operator if the backup shares segments with the database. */
+    /** What to tell the operator if the backup shares segments. */
     public Optional<String> warning() {
         return segmentsShared == 0
                 ? Optional.empty()
-                : Optional.of("the backup shares " + segmentsShared
-                        + " of its ledger segments with the database through hard links, because the disk has too little room for"
-                        + " copies. Corruption of such a file destroys its records in both. Back up to another disk, or free some"
-                        + " space and run the backup again");
+                : Optional.of(
+                        "the backup shares " + segmentsShared
+                                + " of its ledger segments with the database or another backup through hard links, because the disk is short"
+                                + " of room. Corruption of such a file destroys its records in both. Back up to another disk, or run the backup"
+                                + " again with --copy or with more free space: copies must leave the size of the database free, and at least 1 GiB");
     }
 }

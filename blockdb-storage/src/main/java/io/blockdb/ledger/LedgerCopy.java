@@ -11,12 +11,15 @@ import io.blockdb.io.SequenceSet;
 import io.blockdb.io.WritableFile;
 import io.blockdb.segments.PackingMark;
 import io.blockdb.segments.SegmentFile;
+import io.blockdb.segments.SegmentReplacement;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.LongConsumer;
@@ -63,6 +66,9 @@ public final class LedgerCopy {
     /** How many values each segment of the source lacked when {@link #checkSource} read it. */
     private final Map<Long, Long> missingInSource = new HashMap<>();
 
+    /** The segments whose unpacked file stays in the target, because a copy would only take room while another backup links to it. */
+    private final Set<Long> sharedWithBackups = new HashSet<>();
+
     private boolean targetHasPacked;
 
     /** How a segment was handled. */
@@ -90,7 +96,8 @@ public final class LedgerCopy {
      * @param unexplained sequence numbers of values that were missing or half overwritten, but that no entry of the
      *     copy erased. The entry is after the end of the copy, so the copy must be extended
      * @param erasedKept number of values that are still in the target although entries of the copy erased them
-     * @param shared number of segments that are the same file in source and target, by a link of this run or an earlier one
+     * @param shared number of segments that are the same file in source and target, by a link of this run or an earlier one, or
+     *     that stay linked to another backup for lack of room
      */
     public record Result(List<File> files, SequenceSet unexplained, long erasedKept, int shared) {}
 
@@ -157,7 +164,7 @@ public final class LedgerCopy {
         HeadFormat.write(fileSystem, target, through);
         int shared = 0;
         for (long number : files.keySet()) {
-            shared += isShared(number) ? 1 : 0;
+            shared += isShared(number) || sharedWithBackups.contains(number) ? 1 : 0;
         }
         return new Result(List.copyOf(files.values()), values.unexplained(), values.erasedNotGone(), shared);
     }
@@ -261,6 +268,7 @@ public final class LedgerCopy {
             copyBytes(segment, file, 0, segment.size(), temporary, bytes -> progress.accept(0));
             MissingValueCheck seen = new MissingValueCheck();
             if (check(temporary, number, start, null, seen).equals(end) && seen.lacksSameValues(held)) {
+                SegmentReplacement.keepAccess(fileSystem, file, temporary);
                 fileSystem.rename(temporary, file);
                 done(number, segment.size(), CopyMode.COPIED);
             } else {
@@ -278,8 +286,12 @@ public final class LedgerCopy {
                 return false;
             }
         }
-        // The packed copy frees more than it takes, unless another backup keeps the old file by a link.
-        return hasRoomFor(segment, headroom) || (hasRoomFor(segment, 0) && !fileSystem.hasOtherNames(file));
+        if (!hasRoomFor(segment, headroom) && fileSystem.hasOtherNames(file)) {
+            sharedWithBackups.add(segment.number());
+            return false;
+        }
+        // The packed copy frees more than it takes.
+        return hasRoomFor(segment, 0);
     }
 
     /** Writes a new file, because the old one may be a link to a file of the source. Returns where its blocks end. */

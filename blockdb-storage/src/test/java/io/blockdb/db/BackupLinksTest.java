@@ -19,11 +19,17 @@ import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.io.MemoryFileSystem.UnsyncedPolicy;
 import io.blockdb.testing.Seed;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -101,6 +107,60 @@ class BackupLinksTest {
             assertEquals(0, backUp(scene, AMPLE).segmentsShared());
             assertSurvivesCorruption(scene, 1);
         }
+    }
+
+    @Test
+    @Tag("posix")
+    void spaceThatAServerKeepsFreeIsNoRoomForCopies() throws IOException {
+        try (PackedScene scene = new PackedScene(false)) {
+            scene.writeInto(2);
+            scene.files.setUsableSpace(AMPLE);
+            assertEquals(
+                    1,
+                    scene.db
+                            .backup(BACKUP, new BackupOptions(false, true, AMPLE - LITTLE), QUIET)
+                            .segmentsShared());
+        }
+    }
+
+    @Test
+    @Tag("posix")
+    void aRunWithoutLinksReplacesThemInLittleRoom() throws IOException {
+        try (PackedScene scene = new PackedScene(false)) {
+            scene.writeInto(2);
+            assertEquals(1, backUp(scene, LITTLE).segmentsShared());
+            assertEquals(0, scene.db.backup(BACKUP, COPY, QUIET).segmentsShared());
+            assertSurvivesCorruption(scene, 1);
+        }
+    }
+
+    /** The simulated disk has neither counts of links nor modes. */
+    @Test
+    @Tag("posix")
+    void aFileThatTwoBackupsShareIsReportedAndItsCopyKeepsTheMode(@TempDir Path temp) throws IOException {
+        Path data = temp.resolve("data");
+        Path first = temp.resolve("first");
+        Path second = temp.resolve("second");
+        BackupOptions shortOfRoom = new BackupOptions(false, true, temp.toFile().getTotalSpace());
+        Set<PosixFilePermission> mode = PosixFilePermissions.fromString("rw-r-----");
+        Options small = Options.defaults().withSegmentSize(65_536);
+        try (BlockDb db = BlockDb.open(data, small.withPacking(Packing.OFF))) {
+            for (int i = 0; db.stats().ledgerSegments() < 2; i++) {
+                db.put(("key " + i).getBytes(StandardCharsets.UTF_8), new byte[100]);
+            }
+            Files.setPosixFilePermissions(segment(data, 1), mode);
+            db.backup(first, shortOfRoom, QUIET);
+            db.backup(second, shortOfRoom, QUIET);
+        }
+        try (BlockDb db = BlockDb.open(data, small.withPacking(Packing.ON))) {
+            db.pack();
+            assertFalse(Files.isSameFile(segment(data, 1), segment(first, 1)));
+            assertEquals(1, db.backup(first, shortOfRoom, QUIET).segmentsShared());
+            assertEquals(0, db.backup(first, COPY, QUIET).segmentsShared());
+            assertEquals(0, db.backup(second, shortOfRoom, QUIET).segmentsShared());
+        }
+        assertEquals(Files.size(segment(data, 1)), Files.size(segment(second, 1)));
+        assertEquals(mode, Files.getPosixFilePermissions(segment(first, 1)));
     }
 
     @Test

@@ -218,7 +218,11 @@ public final class MaintenanceService {
                 Files.createDirectories(directory.getParent());
                 return ofShards != null
                         ? ofShards.write(directory)
-                        : node.database().backup(directory, how, progress);
+                        : node.database()
+                                .backup(
+                                        directory,
+                                        new BackupOptions(how.withKeys(), how.link(), node.watermark()),
+                                        progress);
             } finally {
                 running.set(false);
                 continuous.copies().announce(); // An unfinished copy of shards has values too.

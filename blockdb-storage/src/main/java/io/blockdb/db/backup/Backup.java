@@ -371,10 +371,7 @@ public final class Backup {
                 ledgerId,
                 links(),
                 options.diskReserve(),
-                Math.max(
-                        HEADROOM_MIN,
-                        open.ledger().fileStats().bytes()
-                                + open.index().state().tables().version().totalBytes()),
+                headroom(),
                 bytes -> progress.done(bytesDone += bytes, bytesTotal));
         LedgerPoint start = from;
         for (LedgerPoint point = through; ; ) {
@@ -402,6 +399,13 @@ public final class Backup {
             start = point;
             point = head;
         }
+    }
+
+    /** The bytes that a copy must leave free above the reserve, if a link can do in its place. */
+    private long headroom() throws IOException {
+        long size = open.ledger().fileStats().bytes()
+                + open.index().state().tables().version().totalBytes();
+        return how.keptFree() + (how.link() ? Math.max(HEADROOM_MIN, size) : 0);
     }
 
     /** The newest block. A writer in this process syncs it; one in another process may have added to the ledger. */

@@ -2,7 +2,7 @@
 // that to a wide one. docs/verdict.md specifies the words, and the Java checker has the same.
 
 import { base64, equal, hex } from "./bytes.js";
-import { plural } from "./headline.js";
+import { count, plural } from "./headline.js";
 import { KEY_FILTERS } from "./question.js";
 
 /**
@@ -14,6 +14,8 @@ import { KEY_FILTERS } from "./question.js";
  * @typedef {object} FilterText
  * @property {boolean} namesKinds whether the question asks for some kinds of change
  * @property {string} emptyResult the result of a diff or a log without rows. Only a question without filters gets "no change"
+ * @property {(rows: {kind: string}[]) => string} beforeCounts what precedes the counts of a diff. These are net effects, which
+ *   need not be of the kinds that the question asks for
  * @property {string} inHeadline what the headline ends with; empty without filters
  * @property {string} inClaim what the claim Complete begins with, such as "only deletions: "; empty without filters
  */
@@ -77,6 +79,10 @@ export function filterTextOf(part) {
   return {
     namesKinds,
     emptyResult: `no ${others.length > 0 ? "matching " : ""}${kinds.join(" or ") || "change"}`,
+    beforeCounts: (rows) =>
+      !namesKinds || rows.every(({ kind }) => kinds.includes(NOUNS.get(kind) ?? ""))
+        ? ""
+        : `${count(rows.length, "record")} with ${kinds.map(plural).join(" or ")}, net effect `,
     inHeadline: filters.length > 0 ? ` (${filteredBy(filters)})` : "",
     inClaim: filters.length > 0 ? `${limits.filter(Boolean).join(", ")}: ` : "",
   };

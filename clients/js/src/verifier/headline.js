@@ -54,7 +54,7 @@ export function datesOf(parts) {
 }
 
 /** @type {(parts: Part[], filters: FilterText) => string} */
-function resultOf(parts, { emptyResult }) {
+function resultOf(parts, { emptyResult, beforeCounts }) {
   const [{ question }] = parts;
   if (!question || question.kind === "find") {
     const records = count(storiesOf(parts).length, "record");
@@ -62,7 +62,8 @@ function resultOf(parts, { emptyResult }) {
   }
   const rows = rowsOf(parts, question);
   const numbers = KINDS.map((kind) => rows.filter((row) => row.kind === kind).length);
-  return KINDS.flatMap((kind, i) => (numbers[i] > 0 ? `${numbers[i]} ${kind}` : [])).join(", ") || emptyResult;
+  const counts = KINDS.flatMap((kind, i) => (numbers[i] > 0 ? `${numbers[i]} ${kind}` : [])).join(", ");
+  return (question.kind === "diff" ? beforeCounts(rows) : "") + counts || emptyResult;
 }
 
 /** @type {(part: Part, dates: Dates) => string} */

@@ -220,6 +220,9 @@ class LogCommandTest {
         assertSays(
                 "3 records with the prefix '03/'",
                 run(0, "evidence --format 2 -t books --from 2025-03-31 --yes --output", file.toString()));
+        assertSays(
+                "keys and values of 1 record that did not change",
+                run(0, "evidence --format 2 -t books --from 2025-03-31 --yes --output", file.toString()));
         run(0, "check", file.toString(), "--key", run(0, "key").out().strip());
     }
 

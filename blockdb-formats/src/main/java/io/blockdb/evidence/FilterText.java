@@ -63,6 +63,20 @@ final class FilterText {
         return (others().isEmpty() ? "no " : "no matching ") + (namesKinds() ? String.join(" or ", kinds) : "change");
     }
 
+    /**
+     * What precedes the counts of a diff. These are net effects, so a record that was deleted and entered again counts as changed.
+     * That must not read as if a question for deletions had found none.
+     */
+    String beforeCounts(List<AnswerRow> rows) {
+        return !namesKinds()
+                        || rows.stream()
+                                .allMatch(row ->
+                                        kinds.contains(NOUNS.get(row.kind().toString())))
+                ? ""
+                : Headline.count(rows.size(), "record") + " with "
+                        + kinds.stream().map(Headline::plural).collect(Collectors.joining(" or ")) + ", net effect ";
+    }
+
     /** What the headline ends with; empty without filters. */
     String inHeadline() {
         return filters.isEmpty() ? "" : " (" + filteredBy(filters) + ")";

@@ -130,11 +130,13 @@ final class Headline {
             return count(rows.size(), "record");
         }
         DiffTotals totals = AnswerRow.totals(rows, "");
+        String lead = answer.question().kind() == EvidenceQuestion.Kind.DIFF ? filters.beforeCounts(rows) : "";
         return rows.isEmpty()
                 ? filters.emptyResult()
-                : Stream.of(RecordChange.Kind.values())
-                        .filter(kind -> totals.count(kind) > 0)
-                        .map(kind -> totals.count(kind) + " " + kind)
-                        .collect(Collectors.joining(", "));
+                : lead
+                        + Stream.of(RecordChange.Kind.values())
+                                .filter(kind -> totals.count(kind) > 0)
+                                .map(kind -> totals.count(kind) + " " + kind)
+                                .collect(Collectors.joining(", "));
     }
 }

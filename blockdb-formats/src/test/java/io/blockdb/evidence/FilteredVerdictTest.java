@@ -82,6 +82,11 @@ class FilteredVerdictTest extends VerdictFixture {
                 "no update (filtered by kind 'changed')",
                 "only updates: 0 of 2 writes");
         states(
+                Map.of("kind", "deleted"),
+                TICK,
+                "1 record with deletions, net effect 1 changed (filtered by kind 'deleted')",
+                "only deletions: ");
+        states(
                 Map.of("kind", "changed,deleted"),
                 TICK,
                 "1 changed (filtered by kind 'changed,deleted')",

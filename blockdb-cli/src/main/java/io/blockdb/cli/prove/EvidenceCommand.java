@@ -292,6 +292,14 @@ public final class EvidenceCommand extends BaseCommand {
         save(bytes, evidence);
         if (changed != null) {
             out().line("The file says nothing about changes of other records.");
+            long unchanged = new EvidenceRows(evidence).records() - changed.count();
+            if (unchanged > 0) {
+                out().flush();
+                messages()
+                        .warning("the file has the keys and values of " + CountFormat.format(unchanged, "record")
+                                + " that did not change in this period. To leave them out, "
+                                + (Objects.equals(format, 2) ? "do not use --format 2" : "upgrade the server"));
+            }
         }
         return ExitCode.DONE;
     }

@@ -161,6 +161,17 @@ class BackupLeaseTest {
     }
 
     @Test
+    void anElectionDoesNotRestartTheWait() throws IOException {
+        Host leader = new Host("leader");
+        assertChangesNothing(leader.writer);
+        pass(20);
+        leader.writer.forget();
+        assertChangesNothing(leader.writer);
+        pass(10);
+        assertTrue(leader.writer.copy());
+    }
+
+    @Test
     void aMixedClusterHasTheNoteAndTheTimingOfOlderReleases() throws IOException {
         assertChangesNothing(scene.backup);
         first.token = "";

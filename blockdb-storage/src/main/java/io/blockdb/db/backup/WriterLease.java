@@ -44,6 +44,9 @@ final class WriterLease {
 
     private @Nullable Observation foreign;
 
+    /** Whether another member of this cluster may have written a note since the last one was read. */
+    private boolean interrupted;
+
     /** Whether the host forbade a takeover when it was last asked. */
     private boolean forbidden;
 
@@ -67,6 +70,10 @@ final class WriterLease {
     }
 
     private void requireFree(BucketNote note) throws IOException {
+        if (interrupted && foreign != null && !foreign.note.equals(note)) {
+            foreign = null;
+        }
+        interrupted = false;
         held = isOurs(note);
         if (held) {
             foreign = null;
@@ -171,11 +178,14 @@ final class WriterLease {
         fresh.start(self.slow() ? SLOW_RENEWAL : RENEWAL);
     }
 
-    /** Drops what was read, because another member may lead meanwhile, and its renewals are not those of a clone. */
+    /**
+     * Expects that another member leads for a while, whose renewals are not those of a clone. The wait for a note that has not changed
+     * goes on, because frequent elections would otherwise prevent its end.
+     */
     synchronized void forget() {
         fresh.end();
         held = false;
-        foreign = null;
+        interrupted = true;
     }
 
     /** Lets the next writer begin at once. */

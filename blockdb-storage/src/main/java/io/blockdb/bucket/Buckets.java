@@ -63,6 +63,11 @@ public final class Buckets {
         return new DirectoryBucket(environment, directory.toAbsolutePath());
     }
 
+    /** Whether a file's name is that of an interrupted write to a {@link #directory}. */
+    public static boolean isUnfinished(String fileName) {
+        return fileName.startsWith(DirectoryBucket.UNFINISHED);
+    }
+
     static boolean isName(String name) {
         return !NOT_A_NAME.matcher(name).find();
     }

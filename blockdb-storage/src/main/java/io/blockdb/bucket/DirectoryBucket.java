@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A directory with one file for each object. A file gets its name when it is complete and synced. */
 final class DirectoryBucket implements Bucket {
-    private static final String UNFINISHED = ".unfinished-";
+    static final String UNFINISHED = ".unfinished-";
     private static final String ONLY_VERSION = "null";
     private static final int PAGE = 1000;
 

@@ -408,6 +408,17 @@ class ContinuousBackupTest {
     }
 
     @Test
+    void aRestoreRemovesTheUnfinishedFileOfAnEarlierOne() throws IOException {
+        Secret secret = secret();
+        writer(disk, db).copy();
+        disk.createDirectories(RESTORED.resolve("RESTORING"));
+        disk.create(RESTORED.resolve("RESTORING/.unfinished-1")).close();
+        restore(disk, null, null);
+        assertFalse(disk.exists(RESTORED.resolve(".unfinished-1")));
+        assertArrayEquals(secret.bytes, restored(disk).get(PEOPLE, KEY));
+    }
+
+    @Test
     void findsEveryDamagedOrMissingObject() throws IOException {
         for (int round = 0; round < 2; round++) {
             secret();

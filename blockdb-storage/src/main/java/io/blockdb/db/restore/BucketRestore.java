@@ -295,6 +295,11 @@ public final class BucketRestore implements BucketAudit.Receiver {
         delete(MemberList.FILE_NAME);
         delete(KnownBackups.ALL_NAME);
         delete(DataDirectory.BACKUP_WRITER);
+        for (String name : fileSystem.list(temporary)) {
+            if (Buckets.isUnfinished(name)) {
+                delete(name);
+            }
+        }
         if (first == 0) {
             delete(PROGRESS);
             target.clear();

@@ -226,7 +226,7 @@
       </dependency>
 
       <!-- Only the bytes and mappings are wanted: the exclusions cut nine tenths of its size, half of its start-up time,
-           its telemetry and most warnings on JDK 25. docs/decisions/dependencies.md says what they cost. -->
+           its telemetry and most warnings on JDK 25. docs/internals/decisions/dependencies.md says what they cost. -->
       <dependency>
         <groupId>net.openhft</groupId>
         <artifactId>chronicle-bytes</artifactId>

@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 """Checks receipts of BlockDB, proofs of state, and the growth of a ledger, with only the public keys.
 
-It was written from the specification, docs/LEDGER.md, and shares no code with the server. It needs only the standard
-library of Python 3.8 or newer, and is short enough for an auditor to read before using it. The Python client has this
-same file as its verifier.
+It was written from the specification, docs/internals/LEDGER.md, and shares no code with the server. It needs only the
+standard library of Python 3.8 or newer, and is short enough for an auditor to read before using it. The Python client
+has this same file as its verifier.
 
   verify_receipt.py receipt RECEIPT.json --key VKEY[,VKEY...] [--key ...] [--threshold K] [--value FILE]
       [--witnesses POLICY] [--stamp-ca ROOTS.pem]
@@ -1325,7 +1325,8 @@ def label_in(revision: Revision) -> bytes:
     return revision.position[:-16]
 
 
-# ---- Files as mail, editors and shells save them (docs/proof-files.md). Everything is checked after these repairs.
+# ---- Files as mail, editors and shells save them (docs/internals/proof-files.md).
+# Everything is checked after these repairs.
 
 # What a code page or a typist leaves of the em dash that begins a signature line. The dash is not signed.
 DASH = r"(?:(?:[-?]|[^ -~\n]){1,9} |[^ -~\n]{1,9})"

@@ -3,7 +3,7 @@
 #   blockdb-cli init cluster --host blockdb --backup-url s3://books/db \
 #     --peers blockdb-0:blockdb-0.blockdb-members:8080,blockdb-1:blockdb-1.blockdb-members:8080,blockdb-2:blockdb-2.blockdb-members:8080
 #   for m in blockdb-0 blockdb-1 blockdb-2; do kubectl create secret generic $m --from-file=cluster/keep/$m; done
-#   kubectl create secret generic blockdb-aws --from-env-file=aws.env      if the bucket needs variables; see docs/s3.md
+#   kubectl create secret generic blockdb-aws --from-env-file=aws.env      if the bucket needs variables; see docs/operate/s3.md
 #
 # Move the ledger to the first member's volume, as first-volume.yaml says. Without it, the members wait, and form no cluster. Then:
 #
@@ -98,7 +98,7 @@ spec:
             httpGet: { path: /health/live, port: http }
             periodSeconds: 10
             timeoutSeconds: 5
-          # With /health/readable, the service keeps sending requests to members with a full disk. See docs/proxy.md.
+          # With /health/readable, the service keeps sending requests to members with a full disk. See docs/operate/proxy.md.
           readinessProbe:
             httpGet: { path: /health/ready, port: http }
             periodSeconds: 5

@@ -1,4 +1,4 @@
-# Alerts for BlockDB servers scraped by the job "blockdb". docs/metrics.md describes the metrics.
+# Alerts for BlockDB servers scraped by the job "blockdb". docs/reference/metrics.md describes the metrics.
 groups:
   - name: blockdb
     rules:
@@ -10,7 +10,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not respond"
           description: "Prometheus has not been able to scrape it for a minute. See the server's log."
-          runbook_url: docs/runbook.md#blockdbdown
+          runbook_url: docs/operate/runbook.md#blockdbdown
 
       - alert: BlockDBReadOnly
         expr: blockdb_node_state{state="read_only"} == 1
@@ -20,7 +20,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} refuses writes"
           description: "A write failed and the database has not been reopened yet, or its ledger is damaged. GET /health gives the cause. Reads are served."
-          runbook_url: docs/runbook.md#blockdbreadonly
+          runbook_url: docs/operate/runbook.md#blockdbreadonly
 
       - alert: BlockDBNoLeader
         expr: blockdb_cluster_has_leader == 0
@@ -30,7 +30,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }} knows no leader of its cluster"
           description: "A majority of the members must be up and reach each other. Until then there are no writes and no current reads."
-          runbook_url: docs/runbook.md#blockdbnoleader
+          runbook_url: docs/operate/runbook.md#blockdbnoleader
 
       - alert: BlockDBDutyProblem
         expr: blockdb_duty_problem == 1
@@ -40,7 +40,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }}: the duty {{ $labels.duty }} does not get its work done"
           description: "It is paused, failing, stuck, overdue or stopped. 'blockdb-cli doctor --url' gives the reason."
-          runbook_url: docs/runbook.md#blockdbdutyproblem
+          runbook_url: docs/operate/runbook.md#blockdbdutyproblem
 
       - alert: BlockDBAnchorInconsistent
         expr: blockdb_anchor_inconsistent == 1
@@ -48,8 +48,8 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }}: anchor {{ $labels.anchor }} knows another history"
-          description: "The ledger was changed, or an older copy was restored. Run 'blockdb-cli audit', and see docs/anchors.md."
-          runbook_url: docs/runbook.md#blockdbanchorinconsistent
+          description: "The ledger was changed, or an older copy was restored. Run 'blockdb-cli audit', and see docs/audit/anchors.md."
+          runbook_url: docs/operate/runbook.md#blockdbanchorinconsistent
 
       # Keep the limit well above anchors.interval.
       - alert: BlockDBAnchorLate
@@ -60,7 +60,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }}: anchor {{ $labels.anchor }} is more than an hour behind"
           description: "A change of the newer blocks would go unnoticed. GET /health gives the cause."
-          runbook_url: docs/runbook.md#blockdbanchorlate
+          runbook_url: docs/operate/runbook.md#blockdbanchorlate
 
       - alert: BlockDBMemberLags
         expr: blockdb_cluster_lag_seconds > 60
@@ -70,7 +70,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }} is behind its cluster"
           description: "It is slow, catching up, or cut off. See 'blockdb-cli cluster status' and its log."
-          runbook_url: docs/runbook.md#blockdbmemberlags
+          runbook_url: docs/operate/runbook.md#blockdbmemberlags
 
       - alert: BlockDBClusterDegraded
         expr: max by (job, member, shard) (blockdb_cluster_member_problem) == 1
@@ -80,7 +80,7 @@ groups:
         annotations:
           summary: "Member {{ $labels.member }}{{ with $labels.shard }} (shard {{ . }}){{ end }} does not follow its cluster"
           description: "'blockdb-cli cluster health' gives the reason, and says how many more losses the cluster survives."
-          runbook_url: docs/runbook.md#blockdbclusterdegraded
+          runbook_url: docs/operate/runbook.md#blockdbclusterdegraded
 
       - alert: BlockDBWatchdogActed
         expr: increase(blockdb_cluster_watchdog_restarts_total[15m]) > 0
@@ -89,7 +89,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }} was stuck and has restarted Raft"
           description: "Its log has the messages from before. Please report them, because the cause is not known."
-          runbook_url: docs/runbook.md#blockdbwatchdogacted
+          runbook_url: docs/operate/runbook.md#blockdbwatchdogacted
 
       - alert: BlockDBShardNoLeader
         expr: count by (job, shard) (blockdb_shard_has_leader == 0)
@@ -99,7 +99,7 @@ groups:
         annotations:
           summary: "Shard {{ $labels.shard }} has no leader that all members reach"
           description: "Requests for its keys fail. 'blockdb-cli cluster status' shows which replicas are missing."
-          runbook_url: docs/runbook.md#blockdbshardnoleader
+          runbook_url: docs/operate/runbook.md#blockdbshardnoleader
 
       - alert: BlockDBReplicaFailed
         expr: blockdb_shard_failed == 1
@@ -109,7 +109,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not serve its replica of shard {{ $labels.shard }}"
           description: "'blockdb-cli cluster status' gives the cause."
-          runbook_url: docs/runbook.md#blockdbreplicafailed
+          runbook_url: docs/operate/runbook.md#blockdbreplicafailed
 
       - alert: BlockDBPartStaysOpen
         expr: blockdb_shard_oldest_open_part_seconds > 60
@@ -119,7 +119,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: a transaction keeps keys of shard {{ $labels.shard }} locked"
           description: "It ends once this shard and the shard that decides it have a leader. See 'blockdb-cli cluster status'."
-          runbook_url: docs/runbook.md#blockdbpartstaysopen
+          runbook_url: docs/operate/runbook.md#blockdbpartstaysopen
 
       - alert: BlockDBStarting
         expr: blockdb_node_state{state="starting"} == 1
@@ -129,7 +129,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has been opening its database for 5 minutes"
           description: "Rebuilding a lost or damaged index can take this long. See the server's log."
-          runbook_url: docs/runbook.md#blockdbstarting
+          runbook_url: docs/operate/runbook.md#blockdbstarting
 
       - alert: BlockDBWriteFailed
         # The first opening counts 1, however long it takes. Each failure adds 2.
@@ -139,7 +139,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} reopened its database after a failed write"
           description: "It has recovered, but a disk that fails once often fails again. See the logs of the server and the system."
-          runbook_url: docs/runbook.md#blockdbwritefailed
+          runbook_url: docs/operate/runbook.md#blockdbwritefailed
 
       - alert: BlockDBDiskFull
         expr: blockdb_node_state{state="disk_full"} == 1
@@ -148,7 +148,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} refuses writes: its disk is full"
           description: "Free some space. Writes then resume without a restart."
-          runbook_url: docs/runbook.md#blockdbdiskfull
+          runbook_url: docs/operate/runbook.md#blockdbdiskfull
 
       - alert: BlockDBDiskFullSoon
         # BlockDBWarning tells from 14 days on. The rate leaves out bursts, such as an import.
@@ -159,7 +159,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} will refuse writes within days"
           description: "In {{ $value | humanizeDuration }}, at the rate of the last days. GET /stats shows what uses the disk."
-          runbook_url: docs/runbook.md#blockdbdiskfullsoon
+          runbook_url: docs/operate/runbook.md#blockdbdiskfullsoon
 
       - alert: BlockDBDiskFilling
         # The second window ends the alert when the growth stops, for example after an import.
@@ -172,7 +172,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} will refuse writes within a day"
           description: "The database or another program fills the disk at the rate of the last hours. GET /stats shows what the database uses."
-          runbook_url: docs/runbook.md#blockdbdiskfilling
+          runbook_url: docs/operate/runbook.md#blockdbdiskfilling
 
       - alert: BlockDBSlowSync
         expr: >
@@ -184,7 +184,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: one sync in a hundred takes over half a second"
           description: "Every write waits for a sync. The disk is busy, shared, or failing."
-          runbook_url: docs/runbook.md#blockdbslowsync
+          runbook_url: docs/operate/runbook.md#blockdbslowsync
 
       - alert: BlockDBWriteStalls
         expr: rate(blockdb_write_stall_seconds_total[5m]) > 0.1 or rate(blockdb_write_delay_seconds_total[5m]) > 0.1
@@ -194,7 +194,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }}: writers wait for background work a tenth of the time"
           description: "A duty cannot keep up; see blockdb_write_pressure. Larger memtables help with bursts."
-          runbook_url: docs/runbook.md#blockdbwritestalls
+          runbook_url: docs/operate/runbook.md#blockdbwritestalls
 
       - alert: BlockDBServerErrors
         expr: >
@@ -205,7 +205,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} answers requests with 500"
           description: "There was an internal error, or data is damaged. The server's log gives the reason."
-          runbook_url: docs/runbook.md#blockdbservererrors
+          runbook_url: docs/operate/runbook.md#blockdbservererrors
 
       - alert: BlockDBDamage
         expr: blockdb_scrub_failures > 0 or blockdb_warning{name="damage"} == 1
@@ -213,8 +213,8 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }}: a verification found damage"
-          description: "Run blockdb-cli verify. docs/verify.md describes how to repair damage."
-          runbook_url: docs/runbook.md#blockdbdamage
+          description: "Run blockdb-cli verify. docs/operate/verify.md describes how to repair damage."
+          runbook_url: docs/operate/runbook.md#blockdbdamage
 
       - alert: BlockDBNotSigned
         # The timestamp is 0 before the first checkpoint and old after a long downtime, so the server must also have run for an hour.
@@ -228,7 +228,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }}: no checkpoint has been signed for over an hour, although there are new blocks"
           description: "The signing key or the anchor is missing or unusable, which GET /health reports, or checkpoint_interval is long."
-          runbook_url: docs/runbook.md#blockdbnotsigned
+          runbook_url: docs/operate/runbook.md#blockdbnotsigned
 
       - alert: BlockDBCertificateExpires
         expr: blockdb_certificate_expiry_timestamp_seconds - time() < 30 * 86400 unless blockdb_certificate_warning_timestamp_seconds > time()
@@ -238,7 +238,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: a certificate in {{ $labels.setting }} expires soon"
           description: "In {{ $value | humanizeDuration }}. Replace the file. New connections then use the new certificate."
-          runbook_url: docs/runbook.md#blockdbcertificateexpires
+          runbook_url: docs/operate/runbook.md#blockdbcertificateexpires
 
       - alert: BlockDBErasurePending
         expr: blockdb_pending_erasures > 0
@@ -248,7 +248,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }}: erased values have been on disk for over an hour"
           description: "Overwriting them has failed. See the server's log."
-          runbook_url: docs/runbook.md#blockdberasurepending
+          runbook_url: docs/operate/runbook.md#blockdberasurepending
 
       - alert: BlockDBBackupStopped
         expr: blockdb_backup_stopped == 1
@@ -257,7 +257,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: the continuous backup has stopped"
           description: "The bucket may hold another history. GET /health gives the reason."
-          runbook_url: docs/runbook.md#blockdbbackupstopped
+          runbook_url: docs/operate/runbook.md#blockdbbackupstopped
 
       - alert: BlockDBBackupBehind
         expr: blockdb_backup_lag_seconds > 600 or blockdb_backup_pending_erasures > 0
@@ -267,7 +267,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: new blocks or erasures do not reach the continuous backup"
           description: "GET /health gives the reason, unless the first upload is still running."
-          runbook_url: docs/runbook.md#blockdbbackupbehind
+          runbook_url: docs/operate/runbook.md#blockdbbackupbehind
 
       - alert: BlockDBBackupIdle
         expr: max by (job) (blockdb_backup_enabled) > max by (job) (blockdb_backup_active)
@@ -277,7 +277,7 @@ groups:
         annotations:
           summary: "No server of {{ $labels.job }} writes the continuous backup"
           description: "The leader writes it. Give all members the same backup.url."
-          runbook_url: docs/runbook.md#blockdbbackupidle
+          runbook_url: docs/operate/runbook.md#blockdbbackupidle
 
       - alert: BlockDBWarning
         expr: blockdb_warning == 1
@@ -287,4 +287,4 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} reports the warning {{ $labels.name }}"
           description: "GET /health describes the problem and the solution."
-          runbook_url: docs/runbook.md#blockdbwarning
+          runbook_url: docs/operate/runbook.md#blockdbwarning

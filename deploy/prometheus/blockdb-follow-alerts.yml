@@ -1,5 +1,5 @@
 # Alerts for "blockdb-cli follow --metrics-file", whose file the textfile collector of the node exporter reads.
-# docs/follow-reference.md describes the metrics. Give each follower its own name. A second process of the same name is
+# docs/reference/follow-reference.md describes the metrics. Give each follower its own name. A second process of the same name is
 # a spare that waits, so the better of the two counts.
 groups:
   - name: blockdb-follow
@@ -12,7 +12,7 @@ groups:
         annotations:
           summary: "The follower {{ $labels.follower }} has stopped or hangs"
           description: "PostgreSQL keeps its log meanwhile. The follower's last messages give the cause."
-          runbook_url: docs/runbook.md#blockdbfollowerstopped
+          runbook_url: docs/operate/runbook.md#blockdbfollowerstopped
 
       - alert: BlockDBFollowerBehind
         expr: min by (follower) (blockdb_follow_lag_seconds and time() - blockdb_follow_updated_timestamp_seconds <= 300) > 300
@@ -22,7 +22,7 @@ groups:
         annotations:
           summary: "The follower {{ $labels.follower }} is more than five minutes behind"
           description: "It is too slow, or cannot reach PostgreSQL or BlockDB. See 'blockdb-cli follow --status'."
-          runbook_url: docs/runbook.md#blockdbfollowerbehind
+          runbook_url: docs/operate/runbook.md#blockdbfollowerbehind
 
       - alert: BlockDBFollowerRetainsLog
         # Half of max_slot_wal_keep_size, or 1 GiB without that limit: where the follower itself warns.
@@ -35,7 +35,7 @@ groups:
         annotations:
           summary: "PostgreSQL keeps much log for the follower {{ $labels.follower }}"
           description: "Its disk fills up, or it gives up the slot. Let the follower catch up, and end long transactions."
-          runbook_url: docs/runbook.md#blockdbfollowerretainslog
+          runbook_url: docs/operate/runbook.md#blockdbfollowerretainslog
 
       - alert: BlockDBFollowerNeedsOperator
         expr: blockdb_follow_waiting_tables > 0
@@ -45,4 +45,4 @@ groups:
         annotations:
           summary: "The follower {{ $labels.follower }} has tables or new columns that wait for a person"
           description: "'blockdb-cli follow --status' names them, and says what to do."
-          runbook_url: docs/runbook.md#blockdbfollowerneedsoperator
+          runbook_url: docs/operate/runbook.md#blockdbfollowerneedsoperator

@@ -18,7 +18,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Properties;
 
-/** Runs Debezium's engine, and sends its events to BlockDB in their order. See docs/debezium.md. */
+/** Runs Debezium's engine, and sends its events to BlockDB in their order. See docs/data/debezium.md. */
 public final class ForwardChanges implements DebeziumEngine.ChangeConsumer<ChangeEvent<String, String>> {
     private static final int BODY_LENGTH = 500_000;
 

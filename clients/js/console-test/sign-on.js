@@ -1,4 +1,4 @@
-// Follows docs/sign-on.md with a real provider of OpenID Connect.
+// Follows docs/operate/sign-on.md with a real provider of OpenID Connect.
 
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
@@ -13,7 +13,7 @@ import { reservePort } from "../test/ports.js";
 import { mustBeAccessible, tab, visit } from "./browser.js";
 import { bin, env, serve, work } from "./servers.js";
 
-const GUIDE = readFileSync(new URL("../../../docs/sign-on.md", import.meta.url), "utf8");
+const GUIDE = readFileSync(new URL("../../../docs/operate/sign-on.md", import.meta.url), "utf8");
 const [SETTINGS, ADD, ADD_GROUP, USE] = [...GUIDE.matchAll(/^```\w+\n(.*?)^```/gms)].map((block) => block[1]);
 const SUBJECT = "248289761001";
 

@@ -24,7 +24,9 @@ def test_the_examples_run(page: str, server: Server, certificates: Path, tmp_pat
 
 
 def test_the_example_of_grpc_runs(server: Server, tmp_path: Path) -> None:
-    [script] = re.findall(r"^```python\n(.*?)^```$", (ROOT / "docs/grpc.md").read_text(encoding="utf-8"), re.M | re.S)
+    [script] = re.findall(
+        r"^```python\n(.*?)^```$", (ROOT / "docs/develop/grpc.md").read_text(encoding="utf-8"), re.M | re.S
+    )
     shutil.copy(Path(os.environ["BLOCKDB_HOME"]) / "share/proto/blockdb/v1/blockdb.proto", tmp_path)
     script = script.replace("localhost:8080", server.url.removeprefix("http://"))
     direct = os.environ | {"no_grpc_proxy": "127.0.0.1,localhost"}

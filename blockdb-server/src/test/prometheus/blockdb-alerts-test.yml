@@ -63,7 +63,7 @@ tests:
             exp_annotations:
               summary: a reopened its database after a failed write
               description: "It has recovered, but a disk that fails once often fails again. See the logs of the server and the system."
-              runbook_url: docs/runbook.md#blockdbwritefailed
+              runbook_url: docs/operate/runbook.md#blockdbwritefailed
       - eval_time: 90m
         alertname: BlockDBNotSigned
         exp_alerts:
@@ -71,7 +71,7 @@ tests:
             exp_annotations:
               summary: "a: no checkpoint has been signed for over an hour, although there are new blocks"
               description: The signing key or the anchor is missing or unusable, which GET /health reports, or checkpoint_interval is long.
-              runbook_url: docs/runbook.md#blockdbnotsigned
+              runbook_url: docs/operate/runbook.md#blockdbnotsigned
       - eval_time: 70m
         alertname: BlockDBErasurePending
         exp_alerts:
@@ -79,7 +79,7 @@ tests:
             exp_annotations:
               summary: "a: erased values have been on disk for over an hour"
               description: "Overwriting them has failed. See the server's log."
-              runbook_url: docs/runbook.md#blockdberasurepending
+              runbook_url: docs/operate/runbook.md#blockdberasurepending
 
   - name: a new database that one import filled for ten minutes
     interval: 1m
@@ -120,7 +120,7 @@ tests:
             exp_annotations:
               summary: "Shard 2 has no leader that all members reach"
               description: "Requests for its keys fail. 'blockdb-cli cluster status' shows which replicas are missing."
-              runbook_url: docs/runbook.md#blockdbshardnoleader
+              runbook_url: docs/operate/runbook.md#blockdbshardnoleader
       - eval_time: 10m
         alertname: BlockDBReplicaFailed
         exp_alerts:
@@ -128,7 +128,7 @@ tests:
             exp_annotations:
               summary: "a does not serve its replica of shard 2"
               description: "'blockdb-cli cluster status' gives the cause."
-              runbook_url: docs/runbook.md#blockdbreplicafailed
+              runbook_url: docs/operate/runbook.md#blockdbreplicafailed
       - eval_time: 10m
         alertname: BlockDBPartStaysOpen
         exp_alerts:
@@ -136,15 +136,15 @@ tests:
             exp_annotations:
               summary: "a: a transaction keeps keys of shard 2 locked"
               description: "It ends once this shard and the shard that decides it have a leader. See 'blockdb-cli cluster status'."
-              runbook_url: docs/runbook.md#blockdbpartstaysopen
+              runbook_url: docs/operate/runbook.md#blockdbpartstaysopen
       - eval_time: 10m
         alertname: BlockDBDamage
         exp_alerts:
           - exp_labels: {severity: critical, job: blockdb, instance: a, shard: "2"}
             exp_annotations:
               summary: "a (shard 2): a verification found damage"
-              description: "Run blockdb-cli verify. docs/verify.md describes how to repair damage."
-              runbook_url: docs/runbook.md#blockdbdamage
+              description: "Run blockdb-cli verify. docs/operate/verify.md describes how to repair damage."
+              runbook_url: docs/operate/runbook.md#blockdbdamage
 
   - name: one backup has stopped and falls behind, and nobody writes another one
     interval: 1m
@@ -168,7 +168,7 @@ tests:
             exp_annotations:
               summary: "a: the continuous backup has stopped"
               description: "The bucket may hold another history. GET /health gives the reason."
-              runbook_url: docs/runbook.md#blockdbbackupstopped
+              runbook_url: docs/operate/runbook.md#blockdbbackupstopped
       - eval_time: 20m
         alertname: BlockDBBackupBehind
         exp_alerts:
@@ -176,7 +176,7 @@ tests:
             exp_annotations:
               summary: "a: new blocks or erasures do not reach the continuous backup"
               description: "GET /health gives the reason, unless the first upload is still running."
-              runbook_url: docs/runbook.md#blockdbbackupbehind
+              runbook_url: docs/operate/runbook.md#blockdbbackupbehind
       - eval_time: 20m
         alertname: BlockDBBackupIdle
         exp_alerts:
@@ -184,7 +184,7 @@ tests:
             exp_annotations:
               summary: "No server of other writes the continuous backup"
               description: "The leader writes it. Give all members the same backup.url."
-              runbook_url: docs/runbook.md#blockdbbackupidle
+              runbook_url: docs/operate/runbook.md#blockdbbackupidle
 
   - name: a bucket falls behind, and a witness refuses
     interval: 1m
@@ -201,8 +201,8 @@ tests:
           - exp_labels: {severity: critical, job: blockdb, instance: a, anchor: w, shard: "2"}
             exp_annotations:
               summary: "a (shard 2): anchor w knows another history"
-              description: "The ledger was changed, or an older copy was restored. Run 'blockdb-cli audit', and see docs/anchors.md."
-              runbook_url: docs/runbook.md#blockdbanchorinconsistent
+              description: "The ledger was changed, or an older copy was restored. Run 'blockdb-cli audit', and see docs/audit/anchors.md."
+              runbook_url: docs/operate/runbook.md#blockdbanchorinconsistent
       - {eval_time: 60m, alertname: BlockDBAnchorLate}
       - eval_time: 75m
         alertname: BlockDBAnchorLate
@@ -211,7 +211,7 @@ tests:
             exp_annotations:
               summary: "a: anchor bucket is more than an hour behind"
               description: "A change of the newer blocks would go unnoticed. GET /health gives the cause."
-              runbook_url: docs/runbook.md#blockdbanchorlate
+              runbook_url: docs/operate/runbook.md#blockdbanchorlate
 
   - name: node2 restarts quickly, node3 stays behind, and its watchdog acts
     interval: 1m
@@ -230,7 +230,7 @@ tests:
             exp_annotations:
               summary: "Member node3 does not follow its cluster"
               description: "'blockdb-cli cluster health' gives the reason, and says how many more losses the cluster survives."
-              runbook_url: docs/runbook.md#blockdbclusterdegraded
+              runbook_url: docs/operate/runbook.md#blockdbclusterdegraded
       - {eval_time: 5m, alertname: BlockDBWatchdogActed}
       - eval_time: 10m
         alertname: BlockDBWatchdogActed
@@ -239,7 +239,7 @@ tests:
             exp_annotations:
               summary: "c was stuck and has restarted Raft"
               description: "Its log has the messages from before. Please report them, because the cause is not known."
-              runbook_url: docs/runbook.md#blockdbwatchdogacted
+              runbook_url: docs/operate/runbook.md#blockdbwatchdogacted
 
   - name: a duty that fails for three minutes, and one that stays paused
     interval: 1m
@@ -257,7 +257,7 @@ tests:
             exp_annotations:
               summary: "a (shard 2): the duty retention does not get its work done"
               description: "It is paused, failing, stuck, overdue or stopped. 'blockdb-cli doctor --url' gives the reason."
-              runbook_url: docs/runbook.md#blockdbdutyproblem
+              runbook_url: docs/operate/runbook.md#blockdbdutyproblem
 
   - name: a certificate for eight hours, which nobody renews
     interval: 1m
@@ -275,4 +275,4 @@ tests:
             exp_annotations:
               summary: "a: a certificate in tls.certificate expires soon"
               description: "In 1h 0m 0s. Replace the file. New connections then use the new certificate."
-              runbook_url: docs/runbook.md#blockdbcertificateexpires
+              runbook_url: docs/operate/runbook.md#blockdbcertificateexpires

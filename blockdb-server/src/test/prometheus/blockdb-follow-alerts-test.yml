@@ -25,12 +25,12 @@ tests:
             exp_annotations:
               summary: "The follower hangs has stopped or hangs"
               description: &stopped "PostgreSQL keeps its log meanwhile. The follower's last messages give the cause."
-              runbook_url: docs/runbook.md#blockdbfollowerstopped
+              runbook_url: docs/operate/runbook.md#blockdbfollowerstopped
           - exp_labels: {severity: critical, follower: gone}
             exp_annotations:
               summary: "The follower gone has stopped or hangs"
               description: *stopped
-              runbook_url: docs/runbook.md#blockdbfollowerstopped
+              runbook_url: docs/operate/runbook.md#blockdbfollowerstopped
 
   - name: a lag that grows beside the old file of a stopped process, and the lag of a spare
     interval: 1m
@@ -60,7 +60,7 @@ tests:
             exp_annotations:
               summary: "The follower slow is more than five minutes behind"
               description: "It is too slow, or cannot reach PostgreSQL or BlockDB. See 'blockdb-cli follow --status'."
-              runbook_url: docs/runbook.md#blockdbfollowerbehind
+              runbook_url: docs/operate/runbook.md#blockdbfollowerbehind
 
   - name: retained log with and without a limit, and a table that waits
     interval: 1m
@@ -89,12 +89,12 @@ tests:
             exp_annotations:
               summary: "PostgreSQL keeps much log for the follower tight"
               description: &retained "Its disk fills up, or it gives up the slot. Let the follower catch up, and end long transactions."
-              runbook_url: docs/runbook.md#blockdbfollowerretainslog
+              runbook_url: docs/operate/runbook.md#blockdbfollowerretainslog
           - exp_labels: {severity: critical, follower: unlimited}
             exp_annotations:
               summary: "PostgreSQL keeps much log for the follower unlimited"
               description: *retained
-              runbook_url: docs/runbook.md#blockdbfollowerretainslog
+              runbook_url: docs/operate/runbook.md#blockdbfollowerretainslog
       - eval_time: 16m
         alertname: BlockDBFollowerNeedsOperator
         exp_alerts:
@@ -102,4 +102,4 @@ tests:
             exp_annotations:
               summary: "The follower small has tables or new columns that wait for a person"
               description: "'blockdb-cli follow --status' names them, and says what to do."
-              runbook_url: docs/runbook.md#blockdbfollowerneedsoperator
+              runbook_url: docs/operate/runbook.md#blockdbfollowerneedsoperator

@@ -1,4 +1,4 @@
-// Parses conditions, orders and lists of fields, as docs/find.md describes them. Text that it cannot read is a TypeError.
+// Parses conditions, orders and lists of fields, as docs/data/find.md describes them. Text that it cannot read is a TypeError.
 
 import { PLAIN, writtenName } from "./fields.js";
 import { isDate, MICROS_OF_DAY, parseFieldTime } from "./times.js";

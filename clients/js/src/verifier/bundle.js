@@ -1,4 +1,4 @@
-// Checks the bundle of a transaction with only the public keys, as docs/LEDGER.md specifies. The entry point is checkBundle.
+// Checks the bundle of a transaction with only the public keys, as docs/internals/LEDGER.md specifies. The entry point is checkBundle.
 
 import { base64, equal, hex } from "./bytes.js";
 import { hashesOf, mustHave, StrictJson } from "./json.js";

@@ -1,4 +1,4 @@
-// Checks an evidence file with only the public keys, as docs/proof-files.md specifies. It never parses or runs the file's HTML.
+// Checks an evidence file with only the public keys, as docs/internals/proof-files.md specifies. It never parses or runs the file's HTML.
 
 import { checkBounds } from "./bounds.js";
 import { base64, equal, hex, numberAt, sha256 } from "./bytes.js";

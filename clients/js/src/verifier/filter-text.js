@@ -1,5 +1,5 @@
 // The filters of an evidence file, in the words of its verdict. Without them, the answer to a narrow question would read like
-// that to a wide one. docs/verdict.md specifies the words, and the Java checker has the same.
+// that to a wide one. docs/internals/verdict.md specifies the words, and the Java checker has the same.
 
 import { base64, equal, hex } from "./bytes.js";
 import { count, plural } from "./headline.js";

@@ -1,4 +1,4 @@
-// Checks the lines that an evidence file has only if it answers a question. docs/evidence-questions.md specifies them.
+// Checks the lines that an evidence file has only if it answers a question. docs/internals/evidence-questions.md specifies them.
 
 import { base64, bytesOf, equal, hex, numberAt, sha256, utf8 } from "./bytes.js";
 import { checkGrowth, checkSignatures, parseCheckpoint, parseGrowth, signedKeys } from "./checkpoint.js";

@@ -1,4 +1,4 @@
-// Checks a receipt with only the public keys, as docs/LEDGER.md specifies. The entry point is checkReceipt.
+// Checks a receipt with only the public keys, as docs/internals/LEDGER.md specifies. The entry point is checkReceipt.
 
 import { base64, EMPTY_HASH, equal, hex, mustBePlain, numberAt, sha256, utf8 } from "./bytes.js";
 import { checkSignatures, parseCheckpoint } from "./checkpoint.js";

@@ -1,4 +1,4 @@
-// The search in the runs of a proved table, as docs/LEDGER.md specifies. Labels and positions are binary strings, with one
+// The search in the runs of a proved table, as docs/internals/LEDGER.md specifies. Labels and positions are binary strings, with one
 // character for each byte, because JavaScript compares those as the rules compare bytes.
 
 import { bytesOf, sha256 } from "./bytes.js";

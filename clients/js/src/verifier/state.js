@@ -1,4 +1,4 @@
-// Checks a proof of state with only the public keys, as docs/LEDGER.md specifies. The entry point is checkState.
+// Checks a proof of state with only the public keys, as docs/internals/LEDGER.md specifies. The entry point is checkState.
 
 import { checkBundle, isBundle, lateEntries } from "./bundle.js";
 import { base64, bytesOf, equal, hex, numberAt, utf8 } from "./bytes.js";

@@ -1,4 +1,4 @@
-// Checks the proof of a key with the entries since its root, as docs/LEDGER.md specifies in the section The tail.
+// Checks the proof of a key with the entries since its root, as docs/internals/LEDGER.md specifies in the section The tail.
 
 import { equal, hex, sha256 } from "./bytes.js";
 import { checkSignatures, parseCheckpoint } from "./checkpoint.js";

@@ -1,4 +1,4 @@
-// Decides the four claims of a valid evidence file, as docs/verdict.md specifies. Every display prints the result of verdictOf,
+// Decides the four claims of a valid evidence file, as docs/internals/verdict.md specifies. Every display prints the result of verdictOf,
 // and adds no judgement of its own. A claim is open until evidence establishes it.
 
 import { filterTextOf } from "./filter-text.js";

@@ -1,4 +1,4 @@
-"""The end user in the author of an entry (docs/LEDGER.md, section End users)."""
+"""The end user in the author of an entry (docs/internals/LEDGER.md, section End users)."""
 
 import hashlib
 import re

@@ -1,4 +1,4 @@
-"""Compares the checkpoints of one ledger with the remembered one (docs/LEDGER.md, section Receipt)."""
+"""Compares the checkpoints of one ledger with the remembered one (docs/internals/LEDGER.md, section Receipt)."""
 
 import functools
 import threading

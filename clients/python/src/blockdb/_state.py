@@ -1,4 +1,7 @@
-"""Reads of proved tables, which also prove that nothing is missing (docs/LEDGER.md, section Proofs of state)."""
+"""Reads of proved tables, which also prove that nothing is missing.
+
+See docs/internals/LEDGER.md, section Proofs of state.
+"""
 
 import heapq
 import threading

@@ -1,4 +1,4 @@
-"""The proof of a key with the entries since its root (docs/LEDGER.md, section The tail)."""
+"""The proof of a key with the entries since its root (docs/internals/LEDGER.md, section The tail)."""
 
 import hashlib
 import json

@@ -1,4 +1,4 @@
-"""Proves that the ledger has a write as it was sent (docs/LEDGER.md, section Evidence of a write)."""
+"""Proves that the ledger has a write as it was sent (docs/internals/LEDGER.md, section Evidence of a write)."""
 
 import json
 import time

@@ -48,7 +48,7 @@ class AuditorsProgramTest {
     }
 
     private Result run(String receipt, String key) throws IOException, InterruptedException {
-        Matcher program = PROGRAM.matcher(Files.readString(Path.of("../docs/embedding.md")));
+        Matcher program = PROGRAM.matcher(Files.readString(Path.of("../docs/develop/embedding.md")));
         assertTrue(program.find(), "the manual has no class CheckReceipt");
         Process java = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),

@@ -30,9 +30,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs docs/anchors.md: its commands and its settings, with the servers that it takes for granted. */
+/** Runs docs/audit/anchors.md: its commands and its settings, with the servers that it takes for granted. */
 final class AnchorsIT {
-    private static final String PAGE = "docs/anchors.md";
+    private static final String PAGE = "docs/audit/anchors.md";
     private static final String SECRET = "0123456789abcdef".repeat(4);
 
     @TempDir
@@ -101,7 +101,7 @@ final class AnchorsIT {
                 while (blocks.hasNext()) {
                     run(blocks.next());
                 }
-                for (Example example : Example.of("docs/anchor-rules.md", "console")) {
+                for (Example example : Example.of("docs/internals/anchor-rules.md", "console")) {
                     run(example);
                 }
             }

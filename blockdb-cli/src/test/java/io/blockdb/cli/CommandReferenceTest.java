@@ -16,11 +16,11 @@ final class CommandReferenceTest {
         CommandSpec program = CommandTree.whole(HelpTest.session()).getCommandSpec();
         GeneratedText commands = new GeneratedText().table("command", "does", "options");
         addCommands(program, commands);
-        commands.assertIn("commands.md", "commands");
+        commands.assertIn("reference/commands.md", "commands");
 
         GeneratedText codes = new GeneratedText().table("exit code", "means");
         program.usageMessage().exitCodeList().forEach((code, meaning) -> codes.row(code, meaning));
-        codes.assertIn("cli.md", "exit-codes");
+        codes.assertIn("reference/cli.md", "exit-codes");
     }
 
     private static void addCommands(CommandSpec parent, GeneratedText table) {

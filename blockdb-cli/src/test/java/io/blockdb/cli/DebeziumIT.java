@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("soak")
 @Timeout(600)
 final class DebeziumIT {
-    private static final String GUIDE = "docs/debezium.md";
+    private static final String GUIDE = "docs/data/debezium.md";
     private static final TableName INVOICES = TableName.of("invoices");
     private static final String LARGE = "12345678901234567890.10";
 

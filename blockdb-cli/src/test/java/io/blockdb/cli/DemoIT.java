@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The demo has what docs/cli.md promises, and leaves nothing behind. */
+/** The demo has what docs/reference/cli.md promises, and leaves nothing behind. */
 @Timeout(300)
 @Tag("gate")
 class DemoIT {

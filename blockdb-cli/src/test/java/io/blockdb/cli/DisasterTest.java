@@ -190,7 +190,7 @@ final class DisasterTest {
         }
     }
 
-    /** Runs a database as docs/backup.md says, once for all its rows. */
+    /** Runs a database as docs/operate/backup.md says, once for all its rows. */
     private static synchronized Original original(Setup setup) throws Exception {
         if (ORIGINALS.containsKey(setup)) {
             return ORIGINALS.get(setup);

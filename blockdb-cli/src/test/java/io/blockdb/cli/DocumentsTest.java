@@ -41,7 +41,7 @@ final class DocumentsTest {
 
     @Test
     void findsAFalseQuote() throws Exception {
-        for (String page : List.of("embedding.md", "audit-trail.md")) {
+        for (String page : List.of("develop/embedding.md", "develop/audit-trail.md")) {
             String changed = Files.readString(Path.of("../docs", page)).replace("cursor", "position");
             assertTrue(Example.quotesAreTrue(changed).contains(false), page);
         }

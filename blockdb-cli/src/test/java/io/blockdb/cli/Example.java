@@ -36,15 +36,15 @@ record Example(String place, String language, String given, String text) {
     private static final Set<String> OF_OTHER_TESTS =
             Set.of("first screen", "example", "by-hand", "start", "run", "follow");
 
-    /** {@link AnchorsIT} runs the pages on anchors. The steps of docs/cluster.md need four servers. */
-    private static final Set<String> PAGES_NOT_RUN = Set.of("docs/anchors.md", "docs/anchor-rules.md");
+    /** {@link AnchorsIT} runs the pages on anchors. The steps of docs/operate/cluster.md need four servers. */
+    private static final Set<String> PAGES_NOT_RUN = Set.of("docs/audit/anchors.md", "docs/internals/anchor-rules.md");
 
-    /** The pages of the manual, relative to the root of the project. */
+    /** The pages of the manual, relative to the root of the project. Design decisions and benchmarks lie deeper, and are left out. */
     static List<String> pages() throws IOException {
-        try (Stream<Path> docs = Files.list(ROOT.resolve("docs"))) {
+        try (Stream<Path> docs = Files.walk(ROOT.resolve("docs"), 2)) {
             return Stream.concat(
                             Stream.of("README.md", "SECURITY.md"),
-                            docs.map(file -> "docs/" + file.getFileName()).sorted())
+                            docs.map(file -> ROOT.relativize(file).toString()).sorted())
                     .filter(page -> page.endsWith(".md") && !PAGES_NOT_RUN.contains(page))
                     .toList();
         }

@@ -128,7 +128,7 @@ class FollowSchemaTest extends FollowFixture {
         for (String sample : List.of("changes_total 3", "tables 1", "waiting_tables 1", "doubted_tables 0")) {
             has("\nblockdb_follow_" + sample.replace(" ", "{follower=\"postgres\"} ") + "\n", metrics);
         }
-        assertEquals(names(metrics), names(Files.readString(Path.of("../docs/follow-reference.md"))));
+        assertEquals(names(metrics), names(Files.readString(Path.of("../docs/reference/follow-reference.md"))));
         List<String> alerted = names(Files.readString(Path.of("../deploy/prometheus/blockdb-follow-alerts.yml")));
         assertTrue(names(metrics).containsAll(alerted), alerted::toString);
     }

@@ -20,7 +20,7 @@ import org.postgresql.PGConnection;
 class FollowTriggerTest extends FollowFixture {
 
     private static final String BY_HAND = "/ann#database login";
-    private static final String PAGE = "docs/follow-authors.md";
+    private static final String PAGE = "docs/data/follow-authors.md";
     private static final String EMIT = " EXECUTE ON FUNCTION pg_logical_emit_message";
 
     /** Three requests on one connection, and then a job outside of any request. */

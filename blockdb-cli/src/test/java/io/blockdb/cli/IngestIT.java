@@ -58,7 +58,7 @@ final class IngestIT {
         }
         int port = Ports.reserve();
         Path log = Files.write(temp.resolve("events.jsonl"), List.of(BAD));
-        Example example = Example.of("docs/ingest.md", "conf").get(0);
+        Example example = Example.of("docs/data/ingest.md", "conf").get(0);
         Files.writeString(
                 temp.resolve("syslog-ng.conf"),
                 example.atPort(example.text(), port).replace("/var/log/app/events.jsonl", log.toString()));

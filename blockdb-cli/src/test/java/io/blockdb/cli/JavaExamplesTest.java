@@ -38,7 +38,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Timeout(120)
 @Tag("gate")
 final class JavaExamplesTest {
-    private static final String EMBEDDING = "docs/embedding.md";
+    private static final String EMBEDDING = "docs/develop/embedding.md";
     private static final Pattern PROGRAM = Pattern.compile("public class (\\w+)");
     private static final String STATEMENTS = """
             import io.blockdb.%s.*;
@@ -118,7 +118,7 @@ final class JavaExamplesTest {
     @Test
     @Tag("full")
     void examplesOfTheClientRunWithShards() throws Exception {
-        runPage("docs/client.md", Map.of("server.port", "" + Ports.reserveForMember(), "cluster.shards", "2"));
+        runPage("docs/develop/client.md", Map.of("server.port", "" + Ports.reserveForMember(), "cluster.shards", "2"));
     }
 
     private void runPage(String page, Map<String, String> ofServer) throws Exception {

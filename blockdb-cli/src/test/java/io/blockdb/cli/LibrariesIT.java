@@ -78,7 +78,7 @@ class LibrariesIT {
     }
 
     private static String requiredByTheManual() throws IOException {
-        return Files.readString(Path.of("../docs/embedding.md")).replaceFirst("(?s).*module shop \\{(.*?)}.*", "$1");
+        return Files.readString(Path.of("../docs/develop/embedding.md")).replaceFirst("(?s).*module shop \\{(.*?)}.*", "$1");
     }
 
     @Test

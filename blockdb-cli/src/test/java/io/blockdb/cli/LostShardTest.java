@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** All copies of shard 1 are lost. The operator runs the commands of the recipe in docs/shards.md. */
+/** All copies of shard 1 are lost. The operator runs the commands of the recipe in docs/operate/shards.md. */
 @Tag("gate")
 final class LostShardTest {
     private static final int KEYS = 6;
@@ -74,7 +74,7 @@ final class LostShardTest {
 
     private void recover(boolean keysSaved) throws Exception {
         String recipe =
-                Files.readString(Path.of("../docs/shards.md")).split("## If all replicas of a shard are lost", 2)[1];
+                Files.readString(Path.of("../docs/operate/shards.md")).split("## If all replicas of a shard are lost", 2)[1];
         try (Site site = new Site(temp, 3)) {
             site.start(List.of("a"), Map.of("database.backup_dir", site.path("backups")));
             write(site, keys("old", KEYS));

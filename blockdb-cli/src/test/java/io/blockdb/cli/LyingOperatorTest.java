@@ -42,7 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Plays the operator of each row of the table "An operator who lies" in docs/threat-model.md. */
+/** Plays the operator of each row of the table "An operator who lies" in docs/audit/threat-model.md. */
 class LyingOperatorTest {
     private static final String CHANGED = "The history was changed";
     private static final Duration DAYS_AGO = Duration.ofDays(-3);
@@ -75,7 +75,7 @@ class LyingOperatorTest {
     private CliHarness cli;
 
     static List<String> rows() throws IOException {
-        return Files.readAllLines(Path.of("../docs/threat-model.md")).stream()
+        return Files.readAllLines(Path.of("../docs/audit/threat-model.md")).stream()
                 .dropWhile(line -> !line.startsWith("| what the operator does |"))
                 .skip(2)
                 .takeWhile(line -> line.startsWith("|"))

@@ -54,7 +54,7 @@ final class OperationsReferenceTest {
         REASONS.forEach((reason, sentence) -> text.row(reason, sentence));
 
         assertEquals(List.of(), problems, "add the operation to that face, or correct operations.txt");
-        text.assertIn("operations.md", "operations");
+        text.assertIn("reference/interfaces.md", "operations");
     }
 
     @Test

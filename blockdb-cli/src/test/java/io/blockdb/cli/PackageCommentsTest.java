@@ -25,7 +25,7 @@ final class PackageCommentsTest {
     @Test
     void everyNameExists() throws IOException {
         Path root = Path.of("..").toRealPath();
-        Set<String> commands = COMMAND.matcher(Files.readString(root.resolve("docs/commands.md")))
+        Set<String> commands = COMMAND.matcher(Files.readString(root.resolve("docs/reference/commands.md")))
                 .results()
                 .map(match -> match.group(1))
                 .collect(Collectors.toSet());

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The life of servers that {@code init} has prepared, by its printed steps and those of docs/production.md. */
+/** The life of servers that {@code init} has prepared, by its printed steps and those of docs/operate/production.md. */
 @Tag("gate")
 final class ProductionIT {
     private static final String START = "blockdb-server --config blockdb.toml";

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(300)
 @Tag("gate")
 class SignerCommandsTest {
-    private static final String PAGE = "docs/signing-keys.md";
+    private static final String PAGE = "docs/operate/signing-keys.md";
 
     @TempDir
     private Path temp;

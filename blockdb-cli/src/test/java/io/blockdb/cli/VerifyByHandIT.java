@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the commands of docs/verify-by-hand.md, on the receipt of that page and on a new one. */
+/** Runs the commands of docs/internals/verify-by-hand.md, on the receipt of that page and on a new one. */
 @Tag("gate")
 final class VerifyByHandIT {
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
@@ -40,7 +40,7 @@ final class VerifyByHandIT {
 
     private static List<Step> steps() throws IOException {
         List<Step> steps = new ArrayList<>();
-        Matcher matcher = STEP.matcher(Files.readString(ROOT.resolve("docs/verify-by-hand.md")));
+        Matcher matcher = STEP.matcher(Files.readString(ROOT.resolve("docs/internals/verify-by-hand.md")));
         while (matcher.find()) {
             steps.add(new Step(matcher.group(1), matcher.group(2)));
         }
@@ -69,7 +69,7 @@ final class VerifyByHandIT {
     @Test
     void commandsOfThePagePrintWhatItShows() throws Exception {
         for (String name : List.of("receipt.json", "blockdb.vkey")) {
-            Files.copy(ROOT.resolve("docs/verify-by-hand").resolve(name), temp.resolve(name));
+            Files.copy(ROOT.resolve("docs/internals/verify-by-hand").resolve(name), temp.resolve(name));
         }
         List<Step> steps = steps();
         assertEquals(5, steps.size());

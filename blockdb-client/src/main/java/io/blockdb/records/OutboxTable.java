@@ -99,7 +99,7 @@ record OutboxTable(DataSource source) {
             throw new LedgerException(
                     Reason.REFUSED,
                     "the outbox does not know the SQL of " + product
-                            + ": create blockdb_outbox and blockdb_outbox_target as docs/outbox.md describes them",
+                            + ": create blockdb_outbox and blockdb_outbox_target as docs/develop/outbox.md describes them",
                     null);
         }
         String engine = mysql ? " ENGINE=InnoDB" : "";

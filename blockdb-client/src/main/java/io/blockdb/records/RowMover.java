@@ -144,7 +144,7 @@ final class RowMover {
                     "this outbox belongs to another ledger: blockdb_outbox_target has the id " + now.ledger()
                             + ", and this ledger has " + found + ". Give all relays the same directory or server."
                             + " If this is a copy of that ledger from before the first relayed change, it has lost transactions:"
-                            + " record that as docs/outbox.md describes."
+                            + " record that as docs/develop/outbox.md describes."
                             + " To go on in this ledger without the earlier history, run: DELETE FROM blockdb_outbox_target",
                     null);
         }

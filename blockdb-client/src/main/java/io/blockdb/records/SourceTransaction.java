@@ -18,7 +18,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The content of an outbox row, as docs/formats.md defines it. A row can outlive an upgrade, so each release must read the rows of
+ * The content of an outbox row, as docs/internals/formats.md defines it. A row can outlive an upgrade, so each release must read the rows of
  * the earlier ones.
  *
  * @param time by the application's clock, just before the commit

@@ -583,7 +583,7 @@ class OutboxTest {
 
     @Test
     void theManualHasTheSameTables() throws IOException {
-        String manual = Files.readString(Path.of("../docs/outbox.md")).replaceAll("\\s+", " ");
+        String manual = Files.readString(Path.of("../docs/develop/outbox.md")).replaceAll("\\s+", " ");
         Stream.of("MariaDB", "PostgreSQL")
                 .flatMap(product -> OutboxTable.definitions(product).stream())
                 .forEach(sql -> assertTrue(manual.contains(sql), sql));

@@ -28,7 +28,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes one ledger's part of the answer to a question. docs/evidence-questions.md has the format.
+ * Writes one ledger's part of the answer to a question. docs/internals/evidence-questions.md has the format.
  *
  * <p>Threading: one thread. An instance writes one part.
  */

@@ -44,7 +44,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes what one ledger contributes to an evidence file: its <i>part</i>. docs/proof-files.md has the format.
+ * Writes what one ledger contributes to an evidence file: its <i>part</i>. docs/internals/proof-files.md has the format.
  *
  * <p>Threading: one thread. An instance writes one part.
  */

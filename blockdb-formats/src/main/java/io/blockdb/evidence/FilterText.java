@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
 
 /**
  * The filters of a file, in the words of its verdict. Without them, the answer to a narrow question would read like that to a wide
- * one. docs/verdict.md specifies the words, and the JavaScript checker has the same.
+ * one. docs/internals/verdict.md specifies the words, and the JavaScript checker has the same.
  *
  * <p>Immutable.
  */

@@ -3,7 +3,7 @@ package io.blockdb.evidence;
 import io.blockdb.evidence.Claim.Word;
 import java.util.Locale;
 
-/** Why a claim has its word. Every checker has this list, which docs/verdict.md specifies. */
+/** Why a claim has its word. Every checker has this list, which docs/internals/verdict.md specifies. */
 public enum Reason {
     RECEIPTS(Word.PROVED, "%s"),
     WRITES(Word.PROVED, "every %swrite up to block %s"),

@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides the four claims of a valid evidence file, as docs/verdict.md specifies. Every display prints this result, and adds no
+ * Decides the four claims of a valid evidence file, as docs/internals/verdict.md specifies. Every display prints this result, and adds no
  * judgement of its own. A claim is open until evidence establishes it.
  *
  * <p>Immutable.

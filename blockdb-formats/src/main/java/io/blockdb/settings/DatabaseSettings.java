@@ -132,7 +132,7 @@ public final class DatabaseSettings {
             .outbound()
             .help(
                     "A signing key outside the process: \"vault:URL\" or \"command:/PATH\". Without it, a key file signs.",
-                    "See docs/signing-keys.md.");
+                    "See docs/operate/signing-keys.md.");
     public static final Setting<Optional<String>> PREVIOUS_SIGNER = TABLE.declare(
                     "previous_signer", orNone(new SignerAddressType()), "")
             .flag("--previous-signer")

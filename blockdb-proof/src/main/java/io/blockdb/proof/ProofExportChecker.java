@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Checks a proof export, line by line: a whole ledger in one file, with every entry, header and value, and the
- * checkpoint that commits to all of it (docs/proof-export.md). It needs only the verifier keys. Its memory use grows
+ * checkpoint that commits to all of it (docs/internals/proof-export.md). It needs only the verifier keys. Its memory use grows
  * only with the number of missing values.
  *
  * <p>The class recomputes every leaf, entries root and block hash, and the root of the tree. If all checks pass, the

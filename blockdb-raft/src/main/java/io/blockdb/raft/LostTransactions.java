@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Lists the transactions that have lost a part, with what is left of each. The copies of different shards may end at
- * different times, so one may have a transaction that another lacks. docs/shards.md shows the file.
+ * different times, so one may have a transaction that another lacks. docs/operate/shards.md shows the file.
  *
  * <p>Threading: one thread.
  */

@@ -205,7 +205,7 @@ final class ServerCommand {
         if (config.get(AuthSettings.ENABLED) && !administered) {
             err.println("Warning: authentication is on, but there is no admin: "
                     + (server.isClustered()
-                            ? "create the file RECOVER_ADMIN in the data directory; see docs/auth.md"
+                            ? "create the file RECOVER_ADMIN in the data directory; see docs/operate/auth.md"
                             : "stop the server, and create one with 'blockdb-cli -d DIR auth add-principal NAME --role admin'"
                                     + " and 'auth set-password NAME'"));
         }

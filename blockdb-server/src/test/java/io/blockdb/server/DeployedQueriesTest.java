@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Checks the alerts and the dashboard against the types of the metrics in docs/metrics.md, and against the runbook. */
+/** Checks the alerts and the dashboard against the types of the metrics in docs/reference/metrics.md, and against the runbook. */
 class DeployedQueriesTest {
     private static final Pattern ROW = Pattern.compile("(?m)^\\| `(\\w+)` \\| (\\w+) \\|");
     private static final Pattern CALL = Pattern.compile("\\b(rate|irate|increase|deriv|delta|predict_linear)\\((\\w+)");
@@ -31,7 +31,7 @@ class DeployedQueriesTest {
 
     private static Map<String, String> types() throws IOException {
         Map<String, String> types = new TreeMap<>();
-        Matcher row = ROW.matcher(Files.readString(Path.of("../docs/metrics.md")));
+        Matcher row = ROW.matcher(Files.readString(Path.of("../docs/reference/metrics.md")));
         while (row.find()) {
             types.put(row.group(1), row.group(2));
         }
@@ -47,7 +47,7 @@ class DeployedQueriesTest {
         for (; call.find(); calls++) {
             String metric = call.group(2);
             String type = types.getOrDefault(metric, types.get(metric.replaceAll("_(bucket|count|sum)$", "")));
-            assertTrue(type != null, () -> file + " uses " + metric + ", which docs/metrics.md does not have");
+            assertTrue(type != null, () -> file + " uses " + metric + ", which docs/reference/metrics.md does not have");
             boolean counts = !type.equals("gauge");
             boolean rated = call.group(1).matches("i?rate|increase");
             assertEquals(counts, rated, () -> file + " has " + call.group() + ", and it is a " + type);
@@ -76,7 +76,7 @@ class DeployedQueriesTest {
             assertTrue(rules.length > 1, file);
             for (String rule : List.of(rules).subList(1, rules.length)) {
                 String name = rule.substring(0, rule.indexOf('\n'));
-                assertTrue(rule.contains("runbook_url: docs/runbook.md#" + name.toLowerCase(Locale.ROOT) + "\n"), name);
+                assertTrue(rule.contains("runbook_url: docs/operate/runbook.md#" + name.toLowerCase(Locale.ROOT) + "\n"), name);
                 alerts.add(name);
             }
         }
@@ -84,7 +84,7 @@ class DeployedQueriesTest {
         assertEquals(
                 alerts.stream().sorted().toList(),
                 RUNBOOK_ENTRY
-                        .matcher(Files.readString(Path.of("../docs/runbook.md")))
+                        .matcher(Files.readString(Path.of("../docs/operate/runbook.md")))
                         .results()
                         .map(entry -> entry.group(1))
                         .sorted()

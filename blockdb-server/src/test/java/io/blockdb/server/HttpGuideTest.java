@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("gate")
 class HttpGuideTest {
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
-    private static final Path PAGE = ROOT.resolve("docs/http.md");
+    private static final Path PAGE = ROOT.resolve("docs/develop/http.md");
     private static final String ADDRESS = "127.0.0.1:8080";
 
     /** A command, followed by its output. {@code follow} marks commands that do not end by themselves. */

@@ -24,7 +24,7 @@ import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys of an encrypted continuous backup. The first one encrypts, and the others only decrypt. docs/formats.md
+ * The keys of an encrypted continuous backup. The first one encrypts, and the others only decrypt. docs/internals/formats.md
  * describes their file.
  *
  * <p>Threading: immutable.

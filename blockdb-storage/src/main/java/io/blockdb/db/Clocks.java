@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Three times that should agree, and advice if they do not. All are in microseconds since the Unix epoch.
- * docs/clocks.md explains what a wrong clock does to a database.
+ * docs/operate/clocks.md explains what a wrong clock does to a database.
  *
  * @param time the time that this process uses
  * @param machine the time of the machine's clock. It differs from {@code time} after a jump that the process does not
@@ -56,7 +56,7 @@ public record Clocks(long time, long machine, long newestBlock) {
                     + ". New blocks get the newest block's time until the clock has passed it. Until then their values do"
                     + " not age for --erase-after and --keep, and a new lifetime begins only then: give a time of expiry"
                     + " instead. The forecast of disk use and the age of a shard's open parts stand still. If the clock is"
-                    + " slow, set it and restart; if it is right, see docs/clocks.md.";
+                    + " slow, set it and restart; if it is right, see docs/operate/clocks.md.";
         }
         return null;
     }

@@ -4,7 +4,7 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How one kind of background work is doing. docs/metrics.md#duties lists the duties.
+ * How one kind of background work is doing. docs/reference/metrics.md#duties lists the duties.
  *
  * @param name a short name that does not change, such as {@code retention}
  * @param work what the duty does, such as "erasing old values"

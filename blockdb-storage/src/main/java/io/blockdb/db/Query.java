@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A question for the entries of a table whose values are JSON, such as {@code Query.of(invoices).where("customer.id =
- * 17 and total >= 1000").order("date:desc").limit(20)}. {@code docs/find.md} describes conditions and fields.
+ * 17 and total >= 1000").order("date:desc").limit(20)}. {@code docs/data/find.md} describes conditions and fields.
  *
  * <p>Immutable: every method returns a changed copy.
  */

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  *   ended. The first writer gets no new lease without its own file, and {@link #fence changes nothing} without a lease.
  * </ol>
  *
- * <p>docs/decisions/file-access.md has the alternatives and the limits.
+ * <p>docs/internals/decisions/file-access.md has the alternatives and the limits.
  *
  * <p>Threading: any thread.
  */

@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Measured from the page cache: a positional read takes 0.5 µs, through {@code AsynchronousFileChannel} 7 to 17 µs.
  * A write of 64 KiB takes 4.8 µs; longer ones gain nothing and take as much native memory as they have bytes. See
- * docs/decisions/file-access.md for the alternatives.
+ * docs/internals/decisions/file-access.md for the alternatives.
  *
  * <p>Files are mapped with Chronicle Bytes if the JVM was started with the required flags, otherwise with the JDK,
  * which unmaps at a garbage collection and not on close. {@link #usableSpace(Path, long)} starts one if space is short.

@@ -18,7 +18,7 @@ public record Environment(FileSystem fileSystem, Clock clock, Randomness randomn
     /**
      * The environment of this machine: its files, its clock, and random numbers from {@link SecureRandom}. If the clock
      * jumps by more than 10 seconds, the new time is used only after 10 minutes, during which it can be corrected
-     * (docs/clocks.md).
+     * (docs/operate/clocks.md).
      */
     public static Environment system() {
         return new Environment(new DiskFileSystem(), ProcessClock.SYSTEM, bytes -> Secure.RANDOM.nextBytes(bytes));

@@ -17,7 +17,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/** What files need on Windows only. It uses only the JDK. docs/decisions/file-access.md has the reasons. */
+/** What files need on Windows only. It uses only the JDK. docs/internals/decisions/file-access.md has the reasons. */
 public final class Windows {
     /** Whether this process runs on Windows. */
     public static final boolean IS_HOST = File.separatorChar == '\\';

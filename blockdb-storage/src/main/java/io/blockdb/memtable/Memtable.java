@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: {@link #insert} from one thread at a time (a change of thread needs a happens-before); all other
  * methods from any thread, without locks. A reader sees every entry whose insert happens-before the read.
  * {@code ConcurrentSkipListMap} (three objects for each entry, no inline keys) and an arena outside the heap were
- * rejected (docs/decisions/index.md).
+ * rejected (docs/internals/decisions/lsm.md).
  */
 public final class Memtable {
     /** The longest key, in bytes. */

@@ -14,7 +14,7 @@ import java.util.zip.Inflater;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a packed file as the segment that it was made from, byte for byte. docs/formats.md defines the file.
+ * Reads a packed file as the segment that it was made from, byte for byte. docs/internals/formats.md defines the file.
  *
  * <p>A damaged slot makes one value unknown, a damaged column the bodies of its chunk, and a damaged head the whole chunk. Damage
  * of one header or of the table costs nothing, and {@link #checkSpareParts} finds it.

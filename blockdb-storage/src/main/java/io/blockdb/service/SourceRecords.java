@@ -30,7 +30,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads what followers and relays say about their tables. docs/formats.md has these records. Clients write them, so any value
+ * Reads what followers and relays say about their tables. docs/internals/formats.md has these records. Clients write them, so any value
  * may be malformed, and then says nothing.
  *
  * <p>Threading: one thread at a time.

@@ -18,7 +18,7 @@ import javax.crypto.Mac;
 import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 
-/** The lines of a key file. It decrypts by docs/formats.md, and shares no code with the product. */
+/** The lines of a key file. It decrypts by docs/internals/formats.md, and shares no code with the product. */
 record KeyFile(List<String> lines) {
     static final KeyFile NONE = new KeyFile(List.of());
 

@@ -94,6 +94,6 @@ record ForwardingTables(Results results) {
         }
         return "Shards add speed from %s machines for puts, and from %s for transactions over two shards. These numbers are\n"
                         .formatted(Figures.number(machines(puts)), Figures.number(machines(transactions)))
-                + "[calculated](performance/cluster.md#shards) from the processor time on one machine. Nothing ran on several machines.\n";
+                + "[calculated](../internals/performance/cluster.md#shards) from the processor time on one machine. Nothing ran on several machines.\n";
     }
 }

@@ -23,7 +23,7 @@ public final class Report implements Callable<Integer> {
     @Option(names = "--results", description = "The directory of the results (default ${DEFAULT-VALUE}).")
     private Path results = Path.of("benchmarks/results");
 
-    @Option(names = "--docs", description = "The directory with performance.md (default ${DEFAULT-VALUE}).")
+    @Option(names = "--docs", description = "The directory of the manual (default ${DEFAULT-VALUE}).")
     private Path docs = Path.of("docs");
 
     @Option(names = "--readme", description = "The README (default ${DEFAULT-VALUE}).")
@@ -44,16 +44,16 @@ public final class Report implements Callable<Integer> {
         tables.put(
                 ReadmeTable.NAME,
                 new ReadmeTable(longRun.engine(), server, cluster, longRun.cluster(), verified).text());
-        List<Path> pages = new ArrayList<>(List.of(readme, docs.resolve("performance.md"), docs.resolve("shards.md")));
-        DETAILS.forEach(page -> pages.add(docs.resolve("performance/" + page + ".md")));
+        List<Path> pages = new ArrayList<>(List.of(readme, docs.resolve("internals/performance.md"), docs.resolve("operate/shards.md")));
+        DETAILS.forEach(page -> pages.add(docs.resolve("internals/performance/" + page + ".md")));
         for (Map.Entry<String, String> plot : longRun.plots().entrySet()) {
-            Files.writeString(docs.resolve("performance/" + plot.getKey() + ".svg"), plot.getValue());
+            Files.writeString(docs.resolve("internals/performance/" + plot.getKey() + ".svg"), plot.getValue());
         }
         for (Path page : pages) {
             Files.writeString(page, fill(page, tables));
         }
         Files.writeString(
-                docs.resolve("performance/summary.svg"), Chart.of(Headline.all(engine, server, cluster, forwarding)));
+                docs.resolve("internals/performance/summary.svg"), Chart.of(Headline.all(engine, server, cluster, forwarding)));
         return 0;
     }
 

@@ -30,15 +30,15 @@ import picocli.CommandLine;
 class ReportTest {
     private static final List<String> PAGES = List.of(
             "README.md",
-            "performance.md",
-            "shards.md",
-            "performance/long.md",
-            "performance/engine.md",
-            "performance/disk.md",
-            "performance/server.md",
-            "performance/cluster.md",
-            "performance/proofs.md",
-            "performance/verified.md");
+            "internals/performance.md",
+            "operate/shards.md",
+            "internals/performance/long.md",
+            "internals/performance/engine.md",
+            "internals/performance/disk.md",
+            "internals/performance/server.md",
+            "internals/performance/cluster.md",
+            "internals/performance/proofs.md",
+            "internals/performance/verified.md");
 
     private final Results engine = Results.empty();
 
@@ -47,8 +47,8 @@ class ReportTest {
 
     @BeforeEach
     void copyPages() throws IOException {
-        Files.createDirectory(directory.resolve("performance"));
         for (String page : PAGES) {
+            Files.createDirectories(directory.resolve(page).getParent());
             Files.copy(Path.of(page.equals("README.md") ? ".." : "../docs", page), directory.resolve(page));
         }
     }
@@ -92,7 +92,7 @@ class ReportTest {
         assertTrue(pages.contains("| gets | 3,500 | 4,000 | 0.25–0.50–3.00 |\n"), pages);
         assertTrue(pages.contains("| open after kill -9 | 500 ms | 2 s | 4.00 |\n"), pages);
         assertTrue(pages.contains("Not measured: `the scan: $1 failed`"), pages);
-        String chart = Files.readString(directory.resolve("performance/summary.svg"));
+        String chart = Files.readString(directory.resolve("internals/performance/summary.svg"));
         assertTrue(chart.contains("<rect class='loss'") && !chart.contains("<rect class='gain'"), chart);
         assertEquals(pages, report(), "a second report changes nothing");
     }
@@ -156,7 +156,7 @@ class ReportTest {
         assertTrue(readme.contains("default table | 225 | RocksDB: 150 | 1.50 |\n"), readme);
         assertTrue(readme.contains("bytes on disk for a record | 200 | RocksDB: 100 | 0.50 |\n"), readme);
         assertTrue(readme.contains("p99 | 4 ms | etcd: 1 ms | 0.25 |\n\nMeasured at commit new"), readme);
-        String plot = Files.readString(directory.resolve("performance/long-engine.svg"));
+        String plot = Files.readString(directory.resolve("internals/performance/long-engine.svg"));
         assertTrue(plot.contains("'186.7,90.0 298.3,220.0 410.0,155.0'"), "the rate falls to 0: " + plot);
         assertTrue(plot.contains("'606.7,220.0 830.0,122.5'"), "an empty second has no latency: " + plot);
     }

@@ -16,7 +16,7 @@ import java.util.List;
 
 /**
  * Opens the directory for one command and closes it again. Nothing is signed unless the command asks for it, because
- * signing would make a command take a third longer (docs/decisions/signing.md).
+ * signing would make a command take a third longer (docs/internals/decisions/signing.md).
  */
 public final class OneShotDatabaseProvider implements DatabaseProvider {
     /** How much of a long write a power failure may lose while the write is not yet reported as done. */

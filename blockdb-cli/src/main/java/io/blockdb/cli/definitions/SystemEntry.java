@@ -21,7 +21,7 @@ import java.util.Objects;
 import java.util.TreeMap;
 
 /**
- * An entry of a system table, with the fields that docs/LEDGER.md describes. Unlike the lists of a {@link Moment}, these also
+ * An entry of a system table, with the fields that docs/internals/LEDGER.md describes. Unlike the lists of a {@link Moment}, these also
  * show what was released, deleted or revoked.
  */
 record SystemEntry(long sequence, ResponseFields fields) {

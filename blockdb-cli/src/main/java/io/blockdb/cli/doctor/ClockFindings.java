@@ -15,7 +15,7 @@ final class ClockFindings {
         String problem = clocks.problem();
         if (problem != null) {
             return List.of(
-                    Finding.warning(SECTION, NAME, problem, "see docs/clocks.md for what this means for the database"));
+                    Finding.warning(SECTION, NAME, problem, "see docs/operate/clocks.md for what this means for the database"));
         }
         if (clocks.isLongPause()) {
             return List.of(Finding.warning(

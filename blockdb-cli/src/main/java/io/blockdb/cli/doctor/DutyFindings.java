@@ -14,7 +14,7 @@ import java.util.List;
 /** Findings about the background work: one for each duty. */
 final class DutyFindings {
     private static final String SECTION = "duties";
-    private static final String ADVICE = "see docs/metrics.md#duties";
+    private static final String ADVICE = "see docs/reference/metrics.md#duties";
 
     private DutyFindings() {}
 

@@ -57,7 +57,7 @@ final class ProductionFindings {
                         SECTION,
                         name,
                         "not used: others on the network can read and change what is sent",
-                        "set tls.certificate and tls.key; see docs/production.md");
+                        "set tls.certificate and tls.key; see docs/operate/production.md");
     }
 
     private Finding authentication(String name) throws IOException {
@@ -69,7 +69,7 @@ final class ProductionFindings {
                         SECTION,
                         name,
                         "off: whoever reaches the server can read and write everything",
-                        "make an admin, and set auth.enabled; see docs/auth.md");
+                        "make an admin, and set auth.enabled; see docs/operate/auth.md");
     }
 
     private Finding backup(String name) throws IOException {
@@ -79,7 +79,7 @@ final class ProductionFindings {
                     SECTION,
                     name,
                     "no continuous backup is set up",
-                    "set backup.url and backup.key_file; see docs/backup.md");
+                    "set backup.url and backup.key_file; see docs/operate/backup.md");
         }
         return health.object("backup").has("key_id")
                 ? Finding.ok(SECTION, name, "set up, and encrypted")
@@ -87,7 +87,7 @@ final class ProductionFindings {
                         SECTION,
                         name,
                         "not encrypted: whoever gets the backup can read all records",
-                        "set backup.key_file and a new backup.url; see docs/backup.md#encrypt-it");
+                        "set backup.key_file and a new backup.url; see docs/operate/backup.md#encrypt-it");
     }
 
     private Finding anchor(String name) throws IOException {
@@ -97,7 +97,7 @@ final class ProductionFindings {
                         SECTION,
                         name,
                         "none: whoever controls this server could rewrite its history",
-                        "name a locked bucket or a witness in [anchors]; see docs/anchors.md");
+                        "name a locked bucket or a witness in [anchors]; see docs/audit/anchors.md");
     }
 
     private Finding durability(String name) throws IOException {
@@ -122,7 +122,7 @@ final class ProductionFindings {
                         SECTION,
                         name,
                         "off in the background: damage on the disk stays unnoticed until somebody reads there",
-                        "set database.scrub_bytes_per_second; see docs/verify.md#verify-in-the-background")
+                        "set database.scrub_bytes_per_second; see docs/operate/verify.md#verify-in-the-background")
                 : Finding.ok(SECTION, name, "runs in the background");
     }
 
@@ -130,7 +130,7 @@ final class ProductionFindings {
         long count = memberCount();
         return count == 2
                 ? Finding.warning(
-                        SECTION, name, "2: the cluster stops if either one fails", "add a third; see docs/cluster.md")
+                        SECTION, name, "2: the cluster stops if either one fails", "add a third; see docs/operate/cluster.md")
                 : Finding.ok(SECTION, name, count == 1 ? "one server" : count + "; run doctor on each of them");
     }
 

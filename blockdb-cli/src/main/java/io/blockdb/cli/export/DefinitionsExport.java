@@ -97,7 +97,7 @@ final class DefinitionsExport {
                     + (only == null
                             ? "keeps the excluded columns, but does not know"
                             : "knows neither the excluded columns nor")
-                    + " the erased rows, and would record those. docs/new-database.md says what to do");
+                    + " the erased rows, and would record those. docs/operate/new-database.md says what to do");
         }
         Map<TableName, Predicate<Entry>> earlier = new HashMap<>();
         Set<TableName> withErased = new HashSet<>();
@@ -194,7 +194,7 @@ final class DefinitionsExport {
         List<String> writers = reader.writers();
         if (!writers.isEmpty()) {
             messages.warning(
-                    "%s can still write here (%s%s), and the file lacks later writes. docs/new-database.md says"
+                    "%s can still write here (%s%s), and the file lacks later writes. docs/operate/new-database.md says"
                                     .formatted(
                                             CountFormat.format(writers.size(), "principal"),
                                             String.join(

@@ -94,7 +94,7 @@ import picocli.CommandLine.Parameters;
             "",
             "--definitions imports a file of 'export --definitions': holds, rules, retention, indexes and grants",
             "with the records. It needs an admin and new tables, checks everything first, and stops at a record",
-            "that cannot be written. Run it again to continue (docs/new-database.md).",
+            "that cannot be written. Run it again to continue (docs/operate/new-database.md).",
             "",
             "Exit code 1: some lines of the file were not written, by this run or by the one that it continues.",
             "",

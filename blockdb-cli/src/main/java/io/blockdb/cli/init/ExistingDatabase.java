@@ -54,7 +54,7 @@ record ExistingDatabase(
         String expected = "--database: expected the database of a single server, but " + directory;
         if (Files.exists(directory.resolve("raft/PEER")) || db.shard().layout() != null) {
             throw new UsageException(expected + " belongs to a cluster or has shards. Add [tls] and [auth] to its"
-                    + " present settings, as docs/settings.md and docs/auth.md say");
+                    + " present settings, as docs/reference/settings.md and docs/operate/auth.md say");
         }
         if (Files.exists(directory.resolve("BACKUP"))) {
             throw new UsageException(expected + " is a backup. Run 'restore', and name the restored directory");

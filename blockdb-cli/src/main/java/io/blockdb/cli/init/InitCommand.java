@@ -26,7 +26,7 @@ import picocli.CommandLine.Parameters;
         footer = {
             "",
             "Writes the settings, a certificate, and a ledger with its first admin. Then it prints the next steps.",
-            "It asks nothing, overwrites nothing, and contacts no other machine. See docs/production.md.",
+            "It asks nothing, overwrites nothing, and contacts no other machine. See docs/operate/production.md.",
             "",
             "Examples:",
             "  blockdb-cli init books --host db.example.com --backup-url s3://books/db",
@@ -133,7 +133,7 @@ public final class InitCommand extends BaseCommand {
         if (authority.root().end().isBefore(now.plus(CertificateAuthority.SERVER_LIFETIME))) {
             throw new UsageException(
                     certificate + " ends on " + NextSteps.day(authority.root().end())
-                            + ", before a new certificate would. docs/production.md says how to replace the authority");
+                            + ", before a new certificate would. docs/operate/production.md says how to replace the authority");
         }
         return authority;
     }

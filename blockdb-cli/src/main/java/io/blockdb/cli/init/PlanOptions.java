@@ -111,7 +111,7 @@ final class PlanOptions {
         }
         if (name != null || shards > 1) {
             throw new UsageException("a database keeps its name and its one ledger: leave out --name and --shards."
-                    + " docs/new-database.md says how to move the records to a new database");
+                    + " docs/operate/new-database.md says how to move the records to a new database");
         }
         ExistingDatabase existing = ExistingDatabase.read(database);
         existing.requireApart("DIR", top);

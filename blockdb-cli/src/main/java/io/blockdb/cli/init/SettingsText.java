@@ -14,7 +14,7 @@ final class SettingsText {
         Plan.GivenCertificate given = plan.given();
         return """
                 # Start the server in this folder, because the paths begin there: blockdb-server --config blockdb.toml
-                # 'blockdb-server --print-default-config' explains all settings, and docs/production.md the next steps.
+                # 'blockdb-server --print-default-config' explains all settings, and docs/operate/production.md the next steps.
 
                 [server]
                 # With "0.0.0.0", other machines can connect.
@@ -88,7 +88,7 @@ final class SettingsText {
             // It must know its own address, and its public name may belong to a proxy.
             Peer local = new Peer(own.id(), "127.0.0.1", own.port(), own.raftPort());
             lines.append(
-                    "# The only member. Before others join, move it to an address that they reach: see docs/cluster.md.\n");
+                    "# The only member. Before others join, move it to an address that they reach: see docs/operate/cluster.md.\n");
             lines.append("peers = [" + quote(local.toString()) + "]\n");
         }
         if (plan.usesRaft()) {

@@ -10,7 +10,7 @@ import java.util.Locale;
 
 /**
  * A question about the writes of {@link World}, who asks it with what knowledge, and its true outcome. The scenarios
- * cover each row of the tables in docs/verified.md.
+ * cover each row of the tables in docs/audit/verified.md.
  *
  * @param truth the rows, "absent", "written", or how the call ends
  * @param exit the exit code of the command line

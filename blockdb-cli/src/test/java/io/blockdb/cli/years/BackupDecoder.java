@@ -13,7 +13,7 @@ import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 import net.jpountz.lz4.LZ4Factory;
 
-/** Decrypts and decompresses the objects of a continuous backup as docs/formats.md says, so that they can be searched. */
+/** Decrypts and decompresses the objects of a continuous backup as docs/internals/formats.md says, so that they can be searched. */
 record BackupDecoder(BackupEncryption keys) {
     private static final int ENCRYPTED_VERSION = 3;
     private static final int ID_AT = 2;

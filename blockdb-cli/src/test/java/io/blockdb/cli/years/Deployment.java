@@ -18,7 +18,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
-/** One database with its machines, its buckets, and the folder {@code keep} of docs/production.md. */
+/** One database with its machines, its buckets, and the folder {@code keep} of docs/operate/production.md. */
 final class Deployment implements AutoCloseable {
     private static final String SETTINGS = """
             [auth]

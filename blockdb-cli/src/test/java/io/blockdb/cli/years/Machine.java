@@ -11,7 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** A machine with one server. It has a folder as in docs/production.md, and its log lies beside that. */
+/** A machine with one server. It has a folder as in docs/operate/production.md, and its log lies beside that. */
 final class Machine {
     final String name;
     final int port;

@@ -31,7 +31,7 @@
  *   <li><b>No lock depends on this process.</b> {@code ChunkReader} takes and frees it within one request.
  * </ol>
  *
- * <p>docs/decisions/follow.md has the reasons.
+ * <p>docs/internals/decisions/follow.md has the reasons.
  */
 @NullMarked
 package io.blockdb.postgres.follow;

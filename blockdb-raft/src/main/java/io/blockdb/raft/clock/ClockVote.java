@@ -8,7 +8,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * Chooses the clock that a member follows. docs/decisions/cluster.md has the rules.
+ * Chooses the clock that a member follows. docs/internals/decisions/cluster.md has the rules.
  *
  * @param readings the clocks of the members that have answered, that of this member first
  * @param members the number of all members

@@ -23,7 +23,7 @@ import org.apache.ratis.util.AwaitForSignal;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The appender of Ratis for one follower, with changes. Each has its name in {@code docs/decisions/ratis.md}.
+ * The appender of Ratis for one follower, with changes. Each has its name in {@code docs/internals/decisions/ratis.md}.
  *
  * <p>Threading: Ratis gives it a sending thread. Any thread may notify it.
  */

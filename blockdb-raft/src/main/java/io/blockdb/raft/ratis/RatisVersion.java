@@ -7,7 +7,7 @@ import java.util.Properties;
 
 /** The version of Ratis that the changes of this package were tested with. With another one they may fail silently. */
 public final class RatisVersion {
-    /** Change it only after the steps in {@code docs/decisions/ratis.md}. */
+    /** Change it only after the steps in {@code docs/internals/decisions/ratis.md}. */
     private static final String TESTED = "3.3.0";
 
     private static final List<String> JARS =

@@ -1,7 +1,7 @@
 /**
  * All code that subclasses, wraps or reflects on the internals of Ratis. Other packages use only its public interfaces.
  *
- * <p>Each change of its behaviour has a name, which a comment gives where the change is made. {@code docs/decisions/ratis.md} lists
+ * <p>Each change of its behaviour has a name, which a comment gives where the change is made. {@code docs/internals/decisions/ratis.md} lists
  * them with their purposes and tests.
  */
 @NullMarked

@@ -21,7 +21,7 @@ import java.util.Optional;
 /** The table {@code [anchors]} of the settings. */
 public final class AnchorSettings {
     static final SettingTable TABLE = new SettingTable(
-            "anchors", "Checkpoints that others keep protect against the operator. See docs/anchors.md.");
+            "anchors", "Checkpoints that others keep protect against the operator. See docs/audit/anchors.md.");
 
     private static final SettingType<Optional<URI>> WEB_ADDRESS = orNone(
             parsed("an address that begins with https:// or http:// and has no password", AnchorSettings::webAddress));
@@ -55,7 +55,7 @@ public final class AnchorSettings {
                     "witnesses", list("a list of witnesses, each \"KEY URL\"", RemoteWitness::parse), "")
             .outbound()
             .help(
-                    "Witnesses that cosign the checkpoints, each as its key, a space and its address. See docs/witnesses.md.");
+                    "Witnesses that cosign the checkpoints, each as its key, a space and its address. See docs/audit/witnesses.md.");
     public static final Setting<Optional<Path>> SUBMISSION_SECRET_FILE = TABLE.declare(
                     "submission_secret_file", PATH_OR_NONE, "")
             .help(

@@ -52,7 +52,7 @@ public final class AuthSettings {
                     "as logging.file_size and logging.files_kept say.");
     public static final Setting<List<String>> AUDIT_READS = TABLE.declare(
                     "audit_reads", list("names of tables, or *", AuthSettings::table), "")
-            .help("Tables whose reads are recorded in audit_file; \"*\" means all. See docs/read-log.md.");
+            .help("Tables whose reads are recorded in audit_file; \"*\" means all. See docs/operate/read-log.md.");
 
     private AuthSettings() {}
 

@@ -16,7 +16,7 @@ public final class OidcSettings {
     private static final Pattern LOOPBACK = Pattern.compile("localhost|\\[::1]|127(\\.\\d{1,3}){3}");
 
     static final SettingTable TABLE =
-            new SettingTable("auth.oidc", "Single sign-on with OpenID Connect. See docs/sign-on.md.");
+            new SettingTable("auth.oidc", "Single sign-on with OpenID Connect. See docs/operate/sign-on.md.");
 
     public static final Setting<Optional<String>> ISSUER = TABLE.declare(
                     "issuer",

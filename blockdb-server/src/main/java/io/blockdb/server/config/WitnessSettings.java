@@ -17,7 +17,7 @@ import java.util.Optional;
 /** The table {@code [witness]} of the settings. */
 public final class WitnessSettings {
     static final SettingTable TABLE =
-            new SettingTable("witness", "This server as a witness for other logs. See docs/witnesses.md.");
+            new SettingTable("witness", "This server as a witness for other logs. See docs/audit/witnesses.md.");
 
     public static final Setting<Optional<String>> NAME = TABLE.declare(
                     "name",

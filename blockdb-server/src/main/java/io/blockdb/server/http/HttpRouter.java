@@ -164,7 +164,7 @@ public final class HttpRouter {
     private void refuseGrpc(Context ctx) {
         String cause =
                 "gRPC needs HTTP/2, but a call has arrived over HTTP/1.1. With TLS, the server chooses HTTP/1.1 if a"
-                        + " proxy offers both. Let the proxy pass TCP through, or offer only h2: see docs/proxy.md";
+                        + " proxy offers both. Let the proxy pass TCP through, or offer only h2: see docs/operate/proxy.md";
         if (grpcRefused.compareAndSet(false, true)) {
             LoggerFactory.getLogger(HttpRouter.class).warn(cause);
         }

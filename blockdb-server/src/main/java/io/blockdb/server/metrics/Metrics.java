@@ -33,7 +33,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All metrics of a server: database, requests and JVM. docs/metrics.md describes them.
+ * All metrics of a server: database, requests and JVM. docs/reference/metrics.md describes them.
  *
  * <p>Threading: any thread.
  */

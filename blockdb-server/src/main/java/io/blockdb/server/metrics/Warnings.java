@@ -66,7 +66,7 @@ public final class Warnings {
         }
         String filling = stats == null ? null : stats.disk().warning();
         if (filling != null) {
-            all.put("disk_filling", filling + ". Make room: docs/growth.md has the ways");
+            all.put("disk_filling", filling + ". Make room: docs/operate/growth.md has the ways");
         }
         return all;
     }

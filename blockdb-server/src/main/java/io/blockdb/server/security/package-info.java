@@ -2,7 +2,7 @@
  * Authentication and authorization.
  *
  * <p>{@code CallerAuthenticator} admits a caller. A face reaches data only through the {@code AccessGuard} of its
- * caller. docs/auth.md says when rights are checked.
+ * caller. docs/operate/auth.md says when rights are checked.
  */
 @NullMarked
 package io.blockdb.server.security;

@@ -48,7 +48,7 @@ class ServerReferenceTest {
                 }
             }
         }
-        text.assertIn("settings.md", "settings");
+        text.assertIn("reference/settings.md", "settings");
     }
 
     @Test
@@ -71,21 +71,21 @@ class ServerReferenceTest {
                 }
             }
         }
-        text.assertIn("routes.md", "routes");
+        text.assertIn("reference/routes.md", "routes");
     }
 
     @Test
     void metrics(@TempDir Path temp) throws Exception {
-        String page = Files.readString(Path.of("../docs/metrics.md"));
+        String page = Files.readString(Path.of("../docs/reference/metrics.md"));
         String occasional = page.substring(page.lastIndexOf("<!-- end -->"));
         Set<String> listed = new HashSet<>();
         Predicate<String> isNew = name -> !occasional.contains("`" + name + "`") && listed.add(name);
         try (RunningServer server = new RunningServer(temp.resolve("alone"), Map.of())) {
-            metricsOf(server, "blockdb_http_response_bytes_total{", isNew).assertIn("metrics.md", "metrics");
+            metricsOf(server, "blockdb_http_response_bytes_total{", isNew).assertIn("reference/metrics.md", "metrics");
         }
         try (ShardedServers cluster =
                 new ShardedServers(temp, 2, Map.of("redis.port", Integer.toString(Ports.reserve())))) {
-            metricsOf(cluster.member(0), "blockdb_shard_failed{", isNew).assertIn("metrics.md", "cluster-metrics");
+            metricsOf(cluster.member(0), "blockdb_shard_failed{", isNew).assertIn("reference/metrics.md", "cluster-metrics");
         }
     }
 

@@ -225,7 +225,7 @@ final class GrpcTest extends GrpcContract {
 
     @Test
     void theManualNamesEveryErrorCode() throws IOException {
-        String manual = Files.readString(Path.of("../docs/grpc.md"));
+        String manual = Files.readString(Path.of("../docs/develop/grpc.md"));
         for (ErrorCode code : ErrorCode.values()) {
             String status = io.blockdb.server.grpc.GrpcStatus.of(new StoreException(code, "only a test"), false, "-")
                     .code()

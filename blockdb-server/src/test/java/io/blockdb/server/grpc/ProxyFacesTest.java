@@ -189,7 +189,7 @@ class ProxyFacesTest {
     /** Follows the manual's instructions, and changes only addresses and files. */
     private String siteOfManual(int port, String subPath, boolean serverHasTls) throws IOException {
         List<String> blocks = Pattern.compile("(?s)```nginx\n(.*?)```")
-                .matcher(Files.readString(Path.of("../docs/proxy.md")))
+                .matcher(Files.readString(Path.of("../docs/operate/proxy.md")))
                 .results()
                 .map(block -> block.group(1))
                 .toList();

@@ -80,7 +80,7 @@ final class ShardedGrpcTest extends GrpcContract {
     @Test
     void grpcurlDoesWhatTheManualShows() throws Exception {
         String[] examples =
-                Files.readString(Path.of("../docs/grpc.md")).replace("\\\n", "").split("\\$ grpcurl ", -1);
+                Files.readString(Path.of("../docs/develop/grpc.md")).replace("\\\n", "").split("\\$ grpcurl ", -1);
         assertTrue(examples.length > 4);
         for (int i = 1; i < examples.length; i++) {
             List<String> lines = examples[i]

@@ -43,7 +43,7 @@ class TraefikTest {
 
     @Test
     void theManualsConfigurationServesHttpAndGrpc() throws Throwable {
-        Matcher block = Pattern.compile("(?s)```yaml\n(.*?)```").matcher(Files.readString(Path.of("../docs/proxy.md")));
+        Matcher block = Pattern.compile("(?s)```yaml\n(.*?)```").matcher(Files.readString(Path.of("../docs/operate/proxy.md")));
         assertTrue(block.find());
 
         String grpcurl = Program.GRPCURL.require();

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("gate")
 class BrowserTest {
     private static final Path SAMPLE =
-            Path.of("../docs/verify-by-hand").toAbsolutePath().normalize();
+            Path.of("../docs/internals/verify-by-hand").toAbsolutePath().normalize();
     private static final int NARROW = 360;
 
     @TempDir

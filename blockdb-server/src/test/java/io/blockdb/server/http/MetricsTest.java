@@ -52,7 +52,7 @@ class MetricsTest {
     private static Map<String, Documented> documented() throws IOException {
         Map<String, Documented> names = new TreeMap<>();
         boolean sometimes = false;
-        for (String line : Files.readAllLines(Path.of("../docs/metrics.md"))) {
+        for (String line : Files.readAllLines(Path.of("../docs/reference/metrics.md"))) {
             sometimes |= line.equals("<!-- end -->"); // the first table has the metrics of every server
             Matcher row = ROW.matcher(line);
             if (row.matches()) {
@@ -102,13 +102,13 @@ class MetricsTest {
         assertTrue(documented.size() > 60, () -> "found only " + documented.keySet());
         for (Map.Entry<String, String> told : types.entrySet()) {
             Documented row = documented.get(told.getKey());
-            assertTrue(row != null, () -> told.getKey() + " is not in docs/metrics.md");
+            assertTrue(row != null, () -> told.getKey() + " is not in docs/reference/metrics.md");
             assertEquals(row.type(), told.getValue(), told::getKey);
         }
         for (Map.Entry<String, Documented> row : documented.entrySet()) {
             assertTrue(
                     row.getValue().sometimes() || types.containsKey(row.getKey()),
-                    () -> row.getKey() + " is in docs/metrics.md, and no server tells it");
+                    () -> row.getKey() + " is in docs/reference/metrics.md, and no server tells it");
         }
     }
 

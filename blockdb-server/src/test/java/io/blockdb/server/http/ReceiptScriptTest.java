@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Timeout;
 class ReceiptScriptTest {
     @Test
     void acceptsAndRefusesWhatTheVectorsSay() throws IOException, InterruptedException {
-        String sample = "../docs/verify-by-hand/";
+        String sample = "../docs/internals/verify-by-hand/";
         Process node = new ProcessBuilder(
                         Program.NODE.require(),
                         "src/test/js/check_receipt_test.mjs",

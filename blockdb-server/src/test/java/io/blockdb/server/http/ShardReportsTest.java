@@ -191,7 +191,7 @@ class ShardReportsTest {
         assertContains(scrape, "blockdb_scrub_failures{shard=\"1\"} 0");
         assertContains(scrape, "blockdb_shard_open_parts{shard=\"1\"} 0");
         assertFalse(scrape.contains("blockdb_ledger_blocks{shard=\"2\"}"));
-        String page = Files.readString(Path.of("../docs/metrics.md"));
+        String page = Files.readString(Path.of("../docs/reference/metrics.md"));
         scrape.lines()
                 .filter(line -> line.startsWith("blockdb_shard_"))
                 .forEach(line -> assertContains(page, "`" + line.substring(0, line.indexOf('{')) + "`"));

@@ -166,7 +166,7 @@ class TableRoutesTest {
 
     @Test
     void theGuideListsTheNamesOfTheServer() throws IOException {
-        String guide = Files.readString(Path.of("../docs/http.md"));
+        String guide = Files.readString(Path.of("../docs/develop/http.md"));
         String names = guide.substring(guide.indexOf("<!-- names -->"));
         Matcher name = Pattern.compile("`([a-z]+)`").matcher(names.substring(0, names.indexOf("\n\n")));
         Set<String> listed = new TreeSet<>();

@@ -20,7 +20,7 @@ import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * Encrypts each object, and each part of a pack, with AES-256-GCM. docs/formats.md describes the bytes.
+ * Encrypts each object, and each part of a pack, with AES-256-GCM. docs/internals/formats.md describes the bytes.
  *
  * <p>A key that is missing or wrong is a {@link BackupRefusedException}. It must never be a {@link CorruptionException},
  * because a writer replaces damaged objects. Only a salvage asks for that, with {@link #skipUnopened}.

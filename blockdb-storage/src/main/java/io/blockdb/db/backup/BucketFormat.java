@@ -22,7 +22,7 @@ import java.util.stream.IntStream;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/** The bytes of the objects of a continuous backup. docs/formats.md describes them. */
+/** The bytes of the objects of a continuous backup. docs/internals/formats.md describes them. */
 public final class BucketFormat {
     /** An object ends with the first block that fills it, and a block has at most 64 MiB. */
     public static final int LENGTH_MAX = 96 << 20;

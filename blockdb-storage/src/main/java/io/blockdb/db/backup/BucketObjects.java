@@ -33,7 +33,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The objects of a continuous backup, by their names. docs/formats.md describes them.
+ * The objects of a continuous backup, by their names. docs/internals/formats.md describes them.
  *
  * <p>An object that may have to be written again has a <i>generation</i> at the end of its name. The highest one counts.
  * The rest of the name is its <i>stem</i>.

@@ -22,7 +22,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the file {@link RestoreResult#LOST}, one JSON object a line. docs/backup-reference.md describes them. Without a line there
+ * Writes the file {@link RestoreResult#LOST}, one JSON object a line. docs/reference/backup-reference.md describes them. Without a line there
  * is no file.
  *
  * <p>Threading: one thread.

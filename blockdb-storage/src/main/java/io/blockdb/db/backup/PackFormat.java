@@ -14,7 +14,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 
-/** The bytes of a pack, and of the object with its erasable values. docs/formats.md describes them. */
+/** The bytes of a pack, and of the object with its erasable values. docs/internals/formats.md describes them. */
 final class PackFormat {
     private static final int HEADER = 'H';
 

@@ -21,7 +21,7 @@ import org.springframework.transaction.TransactionExecutionListener;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /**
- * The recipe of docs/follow-authors.md, on a pool of one connection. It needs an empty PostgreSQL:
+ * The recipe of docs/data/follow-authors.md, on a pool of one connection. It needs an empty PostgreSQL:
  * {@code pg_virtualenv -t mvn test -Dpostgresql}.
  */
 @EnabledIfSystemProperty(named = "postgresql", matches = "true")

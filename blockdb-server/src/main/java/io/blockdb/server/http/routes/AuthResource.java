@@ -77,7 +77,7 @@ record AuthResource(CallerAuthenticator gate, ServerConfig config) {
             throw new HttpProblem(
                     HttpProblem.Kind.CONFLICT,
                     "authentication is off on this server: set auth.enabled = true. To create principals before that,"
-                            + " use 'blockdb-cli -d DIR auth' on the machine itself. For a cluster, see docs/auth.md");
+                            + " use 'blockdb-cli -d DIR auth' on the machine itself. For a cluster, see docs/operate/auth.md");
         }
     }
 

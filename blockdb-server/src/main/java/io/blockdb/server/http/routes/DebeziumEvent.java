@@ -93,6 +93,6 @@ record DebeziumEvent(LogPosition position, String row, String keyFields) {
     private static HttpProblem unexpected(String name, String expected, @Nullable String value) {
         String found = value == null ? "nothing" : value.length() > 30 ? "a long value" : InputSanitizer.message(value);
         return HttpProblem.invalid("field '" + name + "': expected " + expected + ", found " + found
-                + "; set Debezium up as in docs/debezium.md");
+                + "; set Debezium up as in docs/data/debezium.md");
     }
 }

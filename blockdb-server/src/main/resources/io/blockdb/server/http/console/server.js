@@ -72,7 +72,7 @@ export function unless(statuses, request) {
   );
 }
 
-/** The rights of the user, as docs/auth.md gives them. They choose what the pages offer; the server enforces them. */
+/** The rights of the user, as docs/operate/auth.md gives them. They choose what the pages offer; the server enforces them. */
 export class User {
   /** @param {Who} who */
   constructor(who) {

@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.blockdb.base.Hash;
+import io.blockdb.db.fixtures.Ask;
+import io.blockdb.db.fixtures.EngineFixture;
 import io.blockdb.io.MemoryFileSystem;
 import java.io.IOException;
 import java.util.List;

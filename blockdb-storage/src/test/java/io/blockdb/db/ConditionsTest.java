@@ -10,6 +10,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.TableName;
 import io.blockdb.db.RefusedException.Reason;
+import io.blockdb.db.fixtures.Ask;
+import io.blockdb.db.fixtures.CommitFixture;
+import io.blockdb.db.fixtures.EngineFixture;
+import io.blockdb.db.fixtures.ModelDatabase;
+import io.blockdb.db.fixtures.TwoMembers;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.testing.Seed;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package io.blockdb.db;
 
-import static io.blockdb.db.Ask.bytes;
+import static io.blockdb.db.fixtures.Ask.bytes;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -12,6 +12,8 @@ import io.blockdb.base.TableName;
 import io.blockdb.db.RefusedException.Reason;
 import io.blockdb.db.erasure.ErasureOperations;
 import io.blockdb.db.erasure.RevisionEraser;
+import io.blockdb.db.fixtures.EngineFixture;
+import io.blockdb.db.fixtures.Quiet;
 import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.state.LedgerState;
 import io.blockdb.db.state.ReadView;

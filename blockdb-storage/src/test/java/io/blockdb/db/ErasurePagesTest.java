@@ -1,10 +1,11 @@
 package io.blockdb.db;
 
-import static io.blockdb.db.Ask.bytes;
+import static io.blockdb.db.fixtures.Ask.bytes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.TableName;
+import io.blockdb.db.fixtures.Quiet;
 import io.blockdb.db.results.ErasurePage;
 import io.blockdb.io.Environment;
 import io.blockdb.io.MemoryFileSystem;

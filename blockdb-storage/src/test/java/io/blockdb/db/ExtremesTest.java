@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.TableName;
+import io.blockdb.db.fixtures.IndexAudit;
 import io.blockdb.io.Environment;
 import io.blockdb.io.FileTrees;
 import io.blockdb.io.MemoryFileSystem;

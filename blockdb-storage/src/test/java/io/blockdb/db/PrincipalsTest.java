@@ -15,6 +15,8 @@ import io.blockdb.access.Principal;
 import io.blockdb.access.Role;
 import io.blockdb.access.TokenText;
 import io.blockdb.base.TableName;
+import io.blockdb.db.fixtures.ErasureScript;
+import io.blockdb.db.fixtures.Workload;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.rules.CredentialsTable;
 import io.blockdb.db.rules.PrincipalsTable;

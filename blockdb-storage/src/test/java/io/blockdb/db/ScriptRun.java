@@ -11,6 +11,8 @@ import static org.junit.jupiter.api.Assertions.fail;
 
 import io.blockdb.base.Position;
 import io.blockdb.base.TableName;
+import io.blockdb.db.fixtures.IndexAudit;
+import io.blockdb.db.fixtures.ModelDatabase;
 import io.blockdb.io.Environment;
 import io.blockdb.io.FileSystem;
 import io.blockdb.io.FileTrees;

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.blockdb.base.TableName;
 import io.blockdb.base.TimeText;
+import io.blockdb.db.fixtures.Workload;
 import io.blockdb.io.Environment;
 import io.blockdb.io.MemoryFileSystem;
 import java.io.IOException;

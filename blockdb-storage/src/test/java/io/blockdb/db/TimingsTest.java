@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.db.Timings.Stage;
+import io.blockdb.db.fixtures.Quiet;
+import io.blockdb.db.fixtures.Workload;
 import io.blockdb.io.MemoryFileSystem;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;

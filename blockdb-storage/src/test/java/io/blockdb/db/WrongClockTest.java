@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.TableName;
+import io.blockdb.db.fixtures.Workload;
 import io.blockdb.io.Environment;
 import io.blockdb.io.MemoryFileSystem;
 import java.io.IOException;

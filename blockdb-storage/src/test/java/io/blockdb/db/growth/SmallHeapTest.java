@@ -1,0 +1,175 @@
+package io.blockdb.db.growth;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.blockdb.db.Options;
+import io.blockdb.db.index.LsmIndex;
+import io.blockdb.db.open.HeapSizing;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** With default options, a database of any size works with the available heap. */
+@Timeout(600)
+class SmallHeapTest {
+    private static final long MEGABYTE = 1 << 20;
+
+    private final List<String> notes = new ArrayList<>();
+
+    @TempDir
+    Path temp;
+
+    @Test
+    @Tag("full")
+    void muchMoreThanTheHeapHoldsIsWrittenScannedVerifiedAndIndexed() throws Exception {
+        assertEquals(
+                List.of(
+                        "scanned " + SmallHeapTarget.ENTRIES,
+                        "slow reader at key-000000001",
+                        "valid true",
+                        "scanned again " + SmallHeapTarget.ENTRIES),
+                run(SmallHeapTarget.class, 40));
+    }
+
+    @Test
+    @Tag("full")
+    void indexesOfArraysAndManyIndexesFit() throws Exception {
+        assertEquals(
+                List.of("valid true", "found 700 by i", "found 1 by i", "found 40 by i0", "found 1 by i", "valid true"),
+                run(IndexHeapTarget.class, 64));
+    }
+
+    @Test
+    @Tag("full")
+    void aThousandTenantsWithProofsIndexesAndRetentionFit() throws Exception {
+        assertEquals(List.of("found 300000 due", "valid true"), run(TenantsHeapTarget.class, 512));
+    }
+
+    @Test
+    @Tag("gate")
+    void millionsOfPendingErasuresFit() throws Exception {
+        assertEquals(List.of("found 2000000 pending, and due [1, 3, 5]"), run(ErasureHeapTarget.class, 16));
+    }
+
+    @Test
+    @Tag("gate")
+    void verifyKeepsNoObjectForAnErasure() throws Exception {
+        VerifyHeapTarget.fill(temp.resolve("db"), 100_000);
+        assertEquals(List.of("valid true", "found 100000 erased"), run(VerifyHeapTarget.class, 32));
+    }
+
+    @Test
+    @Tag("full")
+    void aMillionErasuresAreVerified() throws Exception {
+        VerifyHeapTarget.fill(temp.resolve("db"), 1_000_000);
+        assertEquals(List.of("valid true", "found 1000000 erased"), run(VerifyHeapTarget.class, 64));
+    }
+
+    @Test
+    @Tag("gate")
+    void readingAheadInABackupFits() throws Exception {
+        BackupHeapTarget.fill(temp.resolve("db"));
+        assertEquals(List.of("found " + BackupHeapTarget.STEPS + " steps"), run(BackupHeapTarget.class, 24));
+    }
+
+    /** The lines in which a program reports. */
+    private List<String> run(Class<?> program, int megabytes) throws Exception {
+        Process process = new ProcessBuilder(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-Xmx" + megabytes + "m",
+                        "-XX:+ExitOnOutOfMemoryError",
+                        "-cp",
+                        System.getProperty("java.class.path"),
+                        program.getName(),
+                        temp.resolve("db").toString())
+                .redirectError(ProcessBuilder.Redirect.INHERIT)
+                .start();
+        try {
+            String output = new String(process.getInputStream().readAllBytes(), UTF_8);
+            assertEquals(0, process.waitFor(), output);
+            return output.lines()
+                    .filter(line -> line.matches("(scanned|slow|valid|found) .*"))
+                    .toList();
+        } finally {
+            process.destroyForcibly();
+        }
+    }
+
+    @Test
+    @Tag("full")
+    void aRecordWithManyRevisionsIsErased() throws Exception {
+        assertEquals(List.of("found 99999 erased, 99999 listed, 1 left"), run(RevisionsHeapTarget.class, 40));
+    }
+
+    private Options fit(Options asked, long megabytes) {
+        notes.clear();
+        return HeapSizing.fit(asked, megabytes * MEGABYTE, notes);
+    }
+
+    @Test
+    void aLargeHeapChangesNothing() {
+        for (long heap : new long[] {980, 1024, 64 << 10}) {
+            assertEquals(
+                    Options.defaults().toString(), fit(Options.defaults(), heap).toString());
+            assertEquals(List.of(), notes);
+        }
+    }
+
+    @Test
+    void defaultsAdaptToASmallHeapWithoutANote() {
+        for (long heap = 16; heap < 980; heap += 7) {
+            Options fitted = fit(Options.defaults(), heap);
+            long memtables = fitted.memtableSizeLimit() * fitted.memtablesMax();
+            assertTrue(fitted.memtablesMax() >= 2, () -> "writers would wait for each flush: " + fitted);
+            assertTrue(memtables <= heap * MEGABYTE / 3, () -> "memtables: " + fitted);
+            assertTrue(fitted.pageCacheSize() <= heap * MEGABYTE / 3, () -> "pages: " + fitted);
+            assertEquals(List.of(), notes);
+        }
+    }
+
+    @Test
+    void aVerySmallHeapKeepsRoomForEverythingElse() {
+        for (long heap = 32; heap < 100; heap++) {
+            Options fitted = fit(Options.defaults(), heap);
+            long taken = fitted.memtableSizeLimit() * fitted.memtablesMax() + fitted.pageCacheSize();
+            assertTrue(heap * MEGABYTE - taken >= 24 * MEGABYTE, fitted::toString);
+        }
+        Options asked = Options.defaults().withPageCacheSize(12 * MEGABYTE);
+        fit(asked, 40);
+        assertTrue(notes.get(0).contains("a heap of 48 MB"), notes::toString);
+        assertEquals(12 * MEGABYTE, fit(asked, 48).pageCacheSize());
+    }
+
+    @Test
+    void theMemtablesOfAReadOnlyOpenFitTogetherBecauseNoneIsFlushed() {
+        for (long heap = 16; heap < 980; heap += 7) {
+            Options fitted = fit(Options.defaults().withReadOnly(true), heap);
+            long memtables = fitted.memtableSizeLimit() * LsmIndex.READ_ONLY_MEMTABLES_MAX;
+            assertTrue(memtables <= heap * MEGABYTE / 3, () -> "memtables: " + fitted);
+            assertEquals(List.of(), notes);
+        }
+    }
+
+    @Test
+    void invalidSettingIsReportedWithItsLimits() {
+        Options fitted = fit(Options.defaults().withMemtableSizeLimit(600 * MEGABYTE), 600);
+        assertEquals(100 * MEGABYTE, fitted.memtableSizeLimit());
+        assertEquals(
+                List.of(
+                        "memtable_size_limit is 600 MB, which does not fit into the heap of 600 MB: 100 MB are used. Set it"
+                                + " lower, or give Java a heap of 3,600 MB (-Xmx)."),
+                notes);
+        assertEquals(
+                200 * MEGABYTE,
+                fit(Options.defaults().withPageCacheSize(1000 * MEGABYTE), 600).pageCacheSize());
+        assertEquals(1, notes.size());
+        fit(Options.defaults().withMemtableSizeLimit(100 * MEGABYTE), 600);
+        assertEquals(List.of(), notes);
+    }
+}

@@ -14,7 +14,7 @@ import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.GrowthProof;
 import io.blockdb.server.Machine.Answer;
 import io.blockdb.server.anchors.Hook;
-import io.blockdb.server.http.WitnessServer;
+import io.blockdb.server.http.fixtures.WitnessServer;
 import io.blockdb.testing.Ports;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -47,7 +47,8 @@ class DeployedQueriesTest {
         for (; call.find(); calls++) {
             String metric = call.group(2);
             String type = types.getOrDefault(metric, types.get(metric.replaceAll("_(bucket|count|sum)$", "")));
-            assertTrue(type != null, () -> file + " uses " + metric + ", which docs/reference/metrics.md does not have");
+            assertTrue(
+                    type != null, () -> file + " uses " + metric + ", which docs/reference/metrics.md does not have");
             boolean counts = !type.equals("gauge");
             boolean rated = call.group(1).matches("i?rate|increase");
             assertEquals(counts, rated, () -> file + " has " + call.group() + ", and it is a " + type);
@@ -76,7 +77,9 @@ class DeployedQueriesTest {
             assertTrue(rules.length > 1, file);
             for (String rule : List.of(rules).subList(1, rules.length)) {
                 String name = rule.substring(0, rule.indexOf('\n'));
-                assertTrue(rule.contains("runbook_url: docs/operate/runbook.md#" + name.toLowerCase(Locale.ROOT) + "\n"), name);
+                assertTrue(
+                        rule.contains("runbook_url: docs/operate/runbook.md#" + name.toLowerCase(Locale.ROOT) + "\n"),
+                        name);
                 alerts.add(name);
             }
         }

@@ -3,8 +3,8 @@ package io.blockdb.server;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.blockdb.server.config.ServerConfig;
-import io.blockdb.server.http.Description;
 import io.blockdb.server.http.Route;
+import io.blockdb.server.http.fixtures.Description;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;

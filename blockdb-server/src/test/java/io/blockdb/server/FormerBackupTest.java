@@ -10,7 +10,7 @@ import io.blockdb.base.TableName;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Options;
 import io.blockdb.db.RevisionScope;
-import io.blockdb.server.http.RunningServer;
+import io.blockdb.server.http.fixtures.RunningServer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -12,7 +12,7 @@ import ch.qos.logback.classic.util.ContextInitializer;
 import io.blockdb.server.config.LogFormat;
 import io.blockdb.server.config.LoggingSettings;
 import io.blockdb.server.config.ServerConfig;
-import io.blockdb.server.http.RunningServer;
+import io.blockdb.server.http.fixtures.RunningServer;
 import io.blockdb.server.security.AuditTrail;
 import io.blockdb.server.security.RequestMetadata;
 import java.io.IOException;

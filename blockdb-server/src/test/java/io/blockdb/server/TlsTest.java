@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.server.config.ServerConfig;
-import io.blockdb.server.http.RunningServer;
+import io.blockdb.server.http.fixtures.RunningServer;
 import io.blockdb.server.node.FaultyDisk;
 import io.blockdb.server.security.tls.Certificates;
 import io.blockdb.server.security.tls.Identity;

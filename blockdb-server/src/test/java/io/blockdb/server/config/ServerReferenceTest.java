@@ -4,8 +4,8 @@ import static io.blockdb.testing.Await.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.blockdb.server.http.RunningServer;
-import io.blockdb.server.http.ShardedServers;
+import io.blockdb.server.http.fixtures.RunningServer;
+import io.blockdb.server.http.fixtures.ShardedServers;
 import io.blockdb.settings.Setting;
 import io.blockdb.settings.SettingTable;
 import io.blockdb.testing.GeneratedText;
@@ -85,7 +85,8 @@ class ServerReferenceTest {
         }
         try (ShardedServers cluster =
                 new ShardedServers(temp, 2, Map.of("redis.port", Integer.toString(Ports.reserve())))) {
-            metricsOf(cluster.member(0), "blockdb_shard_failed{", isNew).assertIn("reference/metrics.md", "cluster-metrics");
+            metricsOf(cluster.member(0), "blockdb_shard_failed{", isNew)
+                    .assertIn("reference/metrics.md", "cluster-metrics");
         }
     }
 

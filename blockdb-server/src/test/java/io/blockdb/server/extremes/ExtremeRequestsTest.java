@@ -12,7 +12,7 @@ import io.blockdb.server.extremes.Extremes.Dimension;
 import io.blockdb.server.extremes.Face.Outcome;
 import io.blockdb.server.extremes.Face.Verdict;
 import io.blockdb.server.grpc.GrpcClient;
-import io.blockdb.server.http.RunningServer;
+import io.blockdb.server.http.fixtures.RunningServer;
 import io.blockdb.testing.Directories;
 import io.blockdb.testing.Ports;
 import io.blockdb.testing.Seed;

@@ -26,7 +26,7 @@ import io.blockdb.base.TableName;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.server.grpc.GrpcClient.Exchange;
-import io.blockdb.server.http.TrialServer;
+import io.blockdb.server.http.fixtures.TrialServer;
 import io.blockdb.server.security.AuditTrail;
 import io.blockdb.server.security.RecordedReads;
 import io.blockdb.v1.AlterTableRequest;

@@ -10,7 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.DescriptorProtos.FileDescriptorProto;
 import io.blockdb.server.grpc.GrpcClient.Exchange;
-import io.blockdb.server.http.RunningServer;
+import io.blockdb.server.http.fixtures.RunningServer;
 import io.blockdb.service.ErrorCode;
 import io.blockdb.service.StoreException;
 import io.blockdb.v1.BatchResponse;

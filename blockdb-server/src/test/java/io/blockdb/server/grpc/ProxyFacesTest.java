@@ -13,7 +13,7 @@ import io.blockdb.access.Role;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Options;
 import io.blockdb.server.grpc.GrpcClient.Exchange;
-import io.blockdb.server.http.RunningServer;
+import io.blockdb.server.http.fixtures.RunningServer;
 import io.blockdb.server.security.RecordedReads;
 import io.blockdb.server.security.tls.Identity;
 import io.blockdb.testing.Nginx;

@@ -4,7 +4,7 @@ import static io.blockdb.testing.Await.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.blockdb.server.http.ShardedServers;
+import io.blockdb.server.http.fixtures.ShardedServers;
 import io.blockdb.testing.Program;
 import io.blockdb.testing.Sample;
 import io.blockdb.v1.PutResponse;
@@ -79,8 +79,9 @@ final class ShardedGrpcTest extends GrpcContract {
     /** Runs the commands of the manual. Each must print the lines that follow it there. */
     @Test
     void grpcurlDoesWhatTheManualShows() throws Exception {
-        String[] examples =
-                Files.readString(Path.of("../docs/develop/grpc.md")).replace("\\\n", "").split("\\$ grpcurl ", -1);
+        String[] examples = Files.readString(Path.of("../docs/develop/grpc.md"))
+                .replace("\\\n", "")
+                .split("\\$ grpcurl ", -1);
         assertTrue(examples.length > 4);
         for (int i = 1; i < examples.length; i++) {
             List<String> lines = examples[i]

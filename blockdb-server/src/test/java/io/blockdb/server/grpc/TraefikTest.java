@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.blockdb.server.http.RunningServer;
+import io.blockdb.server.http.fixtures.RunningServer;
 import io.blockdb.server.security.tls.Identity;
 import io.blockdb.testing.Await;
 import io.blockdb.testing.Ports;
@@ -43,7 +43,8 @@ class TraefikTest {
 
     @Test
     void theManualsConfigurationServesHttpAndGrpc() throws Throwable {
-        Matcher block = Pattern.compile("(?s)```yaml\n(.*?)```").matcher(Files.readString(Path.of("../docs/operate/proxy.md")));
+        Matcher block =
+                Pattern.compile("(?s)```yaml\n(.*?)```").matcher(Files.readString(Path.of("../docs/operate/proxy.md")));
         assertTrue(block.find());
 
         String grpcurl = Program.GRPCURL.require();

@@ -4,7 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.blockdb.server.http.RunningServer.Answer;
+import io.blockdb.server.http.fixtures.Description;
+import io.blockdb.server.http.fixtures.RunningServer;
+import io.blockdb.server.http.fixtures.RunningServer.Answer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

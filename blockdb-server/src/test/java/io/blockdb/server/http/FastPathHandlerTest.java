@@ -3,6 +3,8 @@ package io.blockdb.server.http;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.blockdb.server.http.fixtures.FaultyServer;
+import io.blockdb.server.http.fixtures.RunningServer;
 import io.blockdb.server.node.FaultyDisk;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -4,7 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.blockdb.server.http.RunningServer.Answer;
+import io.blockdb.server.http.fixtures.RunningServer;
+import io.blockdb.server.http.fixtures.RunningServer.Answer;
 import io.blockdb.server.http.json.HttpProblem;
 import io.blockdb.server.http.json.PaginationCursor;
 import java.io.IOException;

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.blockdb.base.ByteWriter;
+import io.blockdb.server.http.fixtures.RunningServer;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.blockdb.server.http.fixtures.RunningServer;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.URI;

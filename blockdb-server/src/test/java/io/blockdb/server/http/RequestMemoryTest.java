@@ -8,6 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.TableName;
+import io.blockdb.server.http.fixtures.JsonTree;
+import io.blockdb.server.http.fixtures.RunningServer;
+import io.blockdb.server.http.fixtures.TrialServer;
 import io.blockdb.service.ErrorCode;
 import io.blockdb.service.MemoryBudget;
 import io.blockdb.service.StoreException;

@@ -3,6 +3,7 @@ package io.blockdb.server.http;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.blockdb.server.http.fixtures.RunningServer;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;

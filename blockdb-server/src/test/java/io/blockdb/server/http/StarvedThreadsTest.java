@@ -3,7 +3,8 @@ package io.blockdb.server.http;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.blockdb.server.http.RunningServer.Answer;
+import io.blockdb.server.http.fixtures.RunningServer;
+import io.blockdb.server.http.fixtures.RunningServer.Answer;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;

@@ -19,7 +19,7 @@
   </licenses>
 
   <modules>
-    <module>tools/testing</module>
+    <module>test-support</module>
     <module>blockdb-proof</module>
     <module>blockdb-storage</module>
     <module>blockdb-formats</module>
@@ -28,6 +28,8 @@
     <module>blockdb-client</module>
     <module>blockdb-postgres</module>
     <module>blockdb-cli</module>
+    <module>distribution</module>
+    <module>system-tests</module>
   </modules>
 
   <properties>
@@ -50,7 +52,7 @@
     <blockdb.jvm.compiler>-XX:TieredStopAtLevel=1</blockdb.jvm.compiler>
     <!-- For modules whose tests hash and sign much. Only the second compiler uses the SHA-256 of the processor, so it
          compiles the cryptography of the JDK, and nothing else. -->
-    <blockdb.jvm.cryptography>-XX:+UnlockDiagnosticVMOptions -XX:-DisplayVMOutput -XX:CompilerDirectivesFile=../tools/testing/compiler-directives.json</blockdb.jvm.cryptography>
+    <blockdb.jvm.cryptography>-XX:+UnlockDiagnosticVMOptions -XX:-DisplayVMOutput -XX:CompilerDirectivesFile=../test-support/compiler-directives.json</blockdb.jvm.cryptography>
     <blockdb.jvm.tests>-Xmx1g ${blockdb.jvm.compiler} -XX:+UseParallelGC</blockdb.jvm.tests>
     <!-- Surefire's and failsafe's own properties. Several JVMs share the test classes of a module, so tests must share no
          port and no file. The profiles gate, full and soak leave out fewer JUnit tags. -->
@@ -162,11 +164,16 @@
       </dependency>
       <dependency>
         <groupId>io.blockdb</groupId>
+        <artifactId>blockdb-cli</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.blockdb</groupId>
         <artifactId>blockdb-testing</artifactId>
         <version>${project.version}</version>
         <scope>test</scope>
       </dependency>
-      <!-- Test classes that later modules use too: the test vectors, and the file system in memory. -->
+      <!-- Test classes that later modules use too: the test vectors, the file system in memory, and CliHarness. -->
       <dependency>
         <groupId>io.blockdb</groupId>
         <artifactId>blockdb-proof</artifactId>
@@ -177,6 +184,13 @@
       <dependency>
         <groupId>io.blockdb</groupId>
         <artifactId>blockdb-storage</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+        <scope>test</scope>
+      </dependency>
+      <dependency>
+        <groupId>io.blockdb</groupId>
+        <artifactId>blockdb-cli</artifactId>
         <version>${project.version}</version>
         <type>test-jar</type>
         <scope>test</scope>

@@ -89,7 +89,7 @@ install_debian() {
     fi
 }
 
-# Installs the programs of the enum Program in tools/testing, and the linters.
+# Installs the programs of the enum Program in test-support, and the linters.
 install_programs() {
     install_debian chromium:chromium curl:curl dpkg-deb:dpkg /usr/sbin/nginx:nginx node:nodejs npm:npm \
         openssl:openssl promtool:prometheus python3:python3 redis-server:redis-server script:bsdutils \
@@ -142,7 +142,7 @@ print_failures() {
     sed -nE -e 's/.*<<< (FAILURE|ERROR)! -- in ([[:alnum:]_.]+).*/\2/p' \
         -e 's/^\[ERROR\] (io\.blockdb\.[[:alnum:]_.]+)(\$[[:alnum:]_$]+)?$/\1/p' "$1" | sort -u |
         while read -r class; do
-            for file in {.,tools}/*/target/*-reports*/"$class"{,\$*}-output.txt; do
+            for file in ./*/target/*-reports*/"$class"{,\$*}-output.txt; do
                 if [[ -f $file ]]; then
                     printf '\n== %s, the last lines before the failure\n' "$file"
                     sed '/^--- failed: /q' "$file" | tail -n 1000 | cut -c 1-1000

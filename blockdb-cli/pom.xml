@@ -10,11 +10,9 @@
 
   <artifactId>blockdb-cli</artifactId>
   <name>BlockDB command line</name>
-  <description>The command line, and the distribution that carries it.</description>
+  <description>The command line.</description>
 
   <properties>
-    <blockdb.distribution>${project.basedir}/../target</blockdb.distribution>
-    <blockdb.release>false</blockdb.release>
     <!-- These tests often wait for servers, so a third JVM fills the two cores. -->
     <forkCount>3</forkCount>
   </properties>
@@ -32,20 +30,6 @@
     <dependency>
       <groupId>io.blockdb</groupId>
       <artifactId>blockdb-client</artifactId>
-    </dependency>
-    <!-- Only makes Maven build the server before the distribution that contains it. It is on no class path here. -->
-    <dependency>
-      <groupId>io.blockdb</groupId>
-      <artifactId>blockdb-server</artifactId>
-      <version>${project.version}</version>
-      <type>pom</type>
-      <scope>provided</scope>
-      <exclusions>
-        <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
     </dependency>
     <dependency>
       <groupId>info.picocli</groupId>
@@ -100,17 +84,6 @@
       <groupId>io.blockdb</groupId>
       <artifactId>blockdb-testing</artifactId>
     </dependency>
-    <!-- Sources of the outbox, for its example in the manual and for OutboxSourcesTest. -->
-    <dependency>
-      <groupId>com.h2database</groupId>
-      <artifactId>h2</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.mariadb.jdbc</groupId>
-      <artifactId>mariadb-java-client</artifactId>
-      <scope>test</scope>
-    </dependency>
   </dependencies>
   <build>
     <plugins>
@@ -131,198 +104,41 @@
             </manifestEntries>
           </archive>
         </configuration>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-failsafe-plugin</artifactId>
-        <configuration>
-          <systemPropertyVariables>
-            <blockdb.distribution>${blockdb.distribution}/blockdb</blockdb.distribution>
-            <blockdb.release>${blockdb.release}</blockdb.release>
-          </systemPropertyVariables>
-          <environmentVariables>
-            <BLOCKDB_HOME>${blockdb.distribution}/blockdb</BLOCKDB_HOME>
-          </environmentVariables>
-        </configuration>
-      </plugin>
-      <!-- LibrariesIT runs a program with this jar. -->
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-dependency-plugin</artifactId>
         <executions>
           <execution>
-            <id>oldest-jackson</id>
+            <id>shared-test-classes</id>
             <goals>
-              <goal>copy</goal>
+              <goal>test-jar</goal>
             </goals>
-            <phase>generate-test-resources</phase>
             <configuration>
-              <artifactItems>
-                <artifactItem>
-                  <groupId>com.fasterxml.jackson.core</groupId>
-                  <artifactId>jackson-core</artifactId>
-                  <version>${jackson.oldest.version}</version>
-                  <destFileName>oldest-jackson.jar</destFileName>
-                </artifactItem>
-              </artifactItems>
-              <outputDirectory>${project.build.directory}</outputDirectory>
+              <!-- Maven wants the jar also when it skips the tests. It is empty then. -->
+              <skip>false</skip>
+              <archive combine.self="override"/>
+              <includes>
+                <include>io/blockdb/cli/fixtures/**</include>
+              </includes>
             </configuration>
           </execution>
         </executions>
       </plugin>
-      <!-- Writes the manual pages from the help texts of the commands. -->
-      <plugin>
-        <groupId>org.codehaus.mojo</groupId>
-        <artifactId>exec-maven-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>documents</id>
-            <goals>
-              <goal>exec</goal>
-            </goals>
-            <phase>prepare-package</phase>
-            <configuration>
-              <executable>sh</executable>
-              <arguments>
-                <argument>src/assembly/documents.sh</argument>
-                <argument>${project.build.directory}/documents</argument>
-              </arguments>
-            </configuration>
-          </execution>
-          <execution>
-            <id>manual-pages</id>
-            <goals>
-              <goal>java</goal>
-            </goals>
-            <phase>prepare-package</phase>
-            <configuration>
-              <mainClass>io.blockdb.cli.ManualPages</mainClass>
-              <!-- Includes the server, for its manual page. -->
-              <classpathScope>test</classpathScope>
-              <arguments>
-                <argument>${project.build.directory}/man1</argument>
-                <argument>${project.version}</argument>
-                <argument>io.blockdb.server.CommandDescription</argument>
-              </arguments>
-            </configuration>
-          </execution>
-          <execution>
-            <id>check-page</id>
-            <goals>
-              <goal>java</goal>
-            </goals>
-            <phase>prepare-package</phase>
-            <configuration>
-              <mainClass>io.blockdb.server.http.CheckPage</mainClass>
-              <classpathScope>test</classpathScope>
-              <arguments>
-                <argument>${project.build.directory}/check.html</argument>
-              </arguments>
-            </configuration>
-          </execution>
-          <!-- With the class-data archive a command starts in half the time. That pays for the longer runs of tests. -->
-          <execution>
-            <id>class-data-archive</id>
-            <goals>
-              <goal>exec</goal>
-            </goals>
-            <phase>pre-integration-test</phase>
-            <configuration>
-              <executable>sh</executable>
-              <arguments>
-                <argument>-c</argument>
-                <argument>test "$0" = false || "$1"</argument>
-                <argument>${blockdb.full}</argument>
-                <argument>${blockdb.distribution}/blockdb/bin/blockdb-cds</argument>
-              </arguments>
-              <environmentVariables>
-                <BLOCKDB_JAVA_HOME>${java.home}</BLOCKDB_JAVA_HOME>
-              </environmentVariables>
-            </configuration>
-          </execution>
-          <!-- This module is built last, so the list is the last thing that the reader sees. -->
-          <execution>
-            <id>skipped-tests</id>
-            <goals>
-              <goal>exec</goal>
-            </goals>
-            <phase>verify</phase>
-            <configuration>
-              <executable>sh</executable>
-              <arguments>
-                <argument>-c</argument>
-                <argument>test ! -f "$0" || sort -u "$0"</argument>
-                <argument>${blockdb.skipped}</argument>
-              </arguments>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <!-- Empties the folder first, because the assembly plugin only adds files, and old jars and class-data archives must not stay. -->
+      <!-- Only the profile release writes a bill of materials, so another build must not package an old one. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-clean-plugin</artifactId>
         <executions>
           <execution>
-            <id>old-distribution</id>
+            <id>old-bill-of-materials</id>
             <goals>
               <goal>clean</goal>
             </goals>
-            <phase>prepare-package</phase>
+            <phase>initialize</phase>
             <configuration>
               <excludeDefaultDirectories>true</excludeDefaultDirectories>
               <filesets>
                 <fileset>
-                  <directory>${blockdb.distribution}/blockdb</directory>
-                </fileset>
-                <fileset>
                   <directory>${project.build.directory}/sbom</directory>
                 </fileset>
               </filesets>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <!-- Makes the distribution in target/ of the root. It is made here because this is the last module that it contains. -->
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-assembly-plugin</artifactId>
-        <configuration>
-          <outputDirectory>${blockdb.distribution}</outputDirectory>
-          <appendAssemblyId>false</appendAssemblyId>
-          <attach>false</attach>
-          <tarLongFileMode>posix</tarLongFileMode>
-          <!-- The owner does not depend on who builds. -->
-          <overrideUid>0</overrideUid>
-          <overrideGid>0</overrideGid>
-          <overrideUserName>root</overrideUserName>
-          <overrideGroupName>root</overrideGroupName>
-        </configuration>
-        <executions>
-          <execution>
-            <id>folder</id>
-            <goals>
-              <goal>single</goal>
-            </goals>
-            <phase>package</phase>
-            <configuration>
-              <finalName>blockdb</finalName>
-              <descriptors>
-                <descriptor>src/assembly/folder.xml</descriptor>
-              </descriptors>
-            </configuration>
-          </execution>
-          <execution>
-            <id>archive</id>
-            <goals>
-              <goal>single</goal>
-            </goals>
-            <phase>package</phase>
-            <configuration>
-              <finalName>blockdb-${project.version}</finalName>
-              <descriptors>
-                <descriptor>src/assembly/archive.xml</descriptor>
-              </descriptors>
             </configuration>
           </execution>
         </executions>
@@ -333,41 +149,11 @@
   <profiles>
     <profile>
       <id>release</id>
-      <properties>
-        <blockdb.release>true</blockdb.release>
-      </properties>
       <build>
         <plugins>
           <plugin>
             <groupId>org.cyclonedx</groupId>
             <artifactId>cyclonedx-maven-plugin</artifactId>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-    <!-- Tries the distribution with the clients of Redis that are not written in Java. -->
-    <profile>
-      <id>redis-clients</id>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.codehaus.mojo</groupId>
-            <artifactId>exec-maven-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>redis-clients</id>
-                <goals>
-                  <goal>exec</goal>
-                </goals>
-                <phase>integration-test</phase>
-                <configuration>
-                  <executable>sh</executable>
-                  <arguments>
-                    <argument>../tools/redis_clients_test.sh</argument>
-                  </arguments>
-                </configuration>
-              </execution>
-            </executions>
           </plugin>
         </plugins>
       </build>

@@ -264,23 +264,20 @@
           </archive>
         </configuration>
       </plugin>
-      <!-- Collects the server's libraries for the distribution. The command line builds it, but does not depend on them. -->
+      <!-- Only the profile release writes a bill of materials, so another build must not package an old one. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-clean-plugin</artifactId>
         <executions>
           <execution>
-            <id>old-libraries</id>
+            <id>old-bill-of-materials</id>
             <goals>
               <goal>clean</goal>
             </goals>
-            <phase>prepare-package</phase>
+            <phase>initialize</phase>
             <configuration>
               <excludeDefaultDirectories>true</excludeDefaultDirectories>
               <filesets>
-                <fileset>
-                  <directory>${project.build.directory}/lib</directory>
-                </fileset>
                 <fileset>
                   <directory>${project.build.directory}/sbom</directory>
                 </fileset>
@@ -309,17 +306,6 @@
               </artifactItems>
               <includes>**/*.js</includes>
               <outputDirectory>${project.build.directory}/webjars</outputDirectory>
-            </configuration>
-          </execution>
-          <execution>
-            <id>libraries</id>
-            <goals>
-              <goal>copy-dependencies</goal>
-            </goals>
-            <phase>package</phase>
-            <configuration>
-              <includeScope>runtime</includeScope>
-              <outputDirectory>${project.build.directory}/lib</outputDirectory>
             </configuration>
           </execution>
         </executions>

@@ -1,4 +1,4 @@
-// Ports for servers that must know theirs before they start. The rules are those of Ports.java in tools/testing.
+// Ports for servers that must know theirs before they start. The rules are those of Ports.java in test-support.
 
 import { randomInt } from "node:crypto";
 import { createSocket } from "node:dgram";

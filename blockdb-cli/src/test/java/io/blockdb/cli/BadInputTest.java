@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
+import io.blockdb.cli.fixtures.CliHarness;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Options;
 import java.io.ByteArrayOutputStream;

@@ -1,5 +1,6 @@
 package io.blockdb.cli;
 
+import io.blockdb.cli.fixtures.CliHarness;
 import io.blockdb.testing.GeneratedText;
 import java.io.IOException;
 import java.util.List;
@@ -13,7 +14,7 @@ import picocli.CommandLine.Model.OptionSpec;
 final class CommandReferenceTest {
     @Test
     void theManualListsWhatTheProgramHas() throws IOException {
-        CommandSpec program = CommandTree.whole(HelpTest.session()).getCommandSpec();
+        CommandSpec program = CommandTree.whole(CliHarness.emptySession()).getCommandSpec();
         GeneratedText commands = new GeneratedText().table("command", "does", "options");
         addCommands(program, commands);
         commands.assertIn("reference/commands.md", "commands");

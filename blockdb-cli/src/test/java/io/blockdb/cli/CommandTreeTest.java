@@ -2,6 +2,7 @@ package io.blockdb.cli;
 
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import io.blockdb.cli.fixtures.CliHarness;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
@@ -11,7 +12,7 @@ import picocli.CommandLine.Model.ArgSpec;
 final class CommandTreeTest {
     @Test
     void noArgumentNeedsAConverterThatIsLeftOut() {
-        check(CommandTree.whole(HelpTest.session()));
+        check(CommandTree.whole(CliHarness.emptySession()));
     }
 
     private static void check(CommandLine command) {

@@ -4,8 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.blockdb.cli.options.CliSession;
-import io.blockdb.cli.output.Streams;
+import io.blockdb.cli.fixtures.CliHarness;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -45,7 +44,7 @@ final class HelpTest {
     void everyCommandHasExamplesAndExitCodesAndNoLineIsTooLong() {
         List<List<String>> commands = new ArrayList<>();
         commands.add(List.of());
-        collect(CommandTree.whole(session()), List.of(), commands);
+        collect(CommandTree.whole(CliHarness.emptySession()), List.of(), commands);
         assertTrue(commands.size() > 14);
         for (List<String> command : commands) {
             List<String> words = new ArrayList<>(command);
@@ -60,7 +59,7 @@ final class HelpTest {
     /** A wider line would be wrapped at an unintended place. */
     @Test
     void footersFitTheWidthOfTheHelp() {
-        CommandLine whole = CommandTree.whole(session());
+        CommandLine whole = CommandTree.whole(CliHarness.emptySession());
         List<List<String>> commands = new ArrayList<>();
         collect(whole, List.of(), commands);
         for (List<String> command : commands) {
@@ -79,17 +78,6 @@ final class HelpTest {
         List<String> all = new ArrayList<>(words);
         all.add(last);
         return all.toArray(new String[0]);
-    }
-
-    static CliSession session() {
-        return new CliSession(
-                new Streams(
-                        java.io.InputStream.nullInputStream(),
-                        java.io.OutputStream.nullOutputStream(),
-                        java.io.OutputStream.nullOutputStream(),
-                        "",
-                        java.util.Map.of()),
-                java.time.InstantSource.system());
     }
 
     private static void collect(CommandLine line, List<String> path, List<List<String>> commands) {

@@ -44,7 +44,8 @@ public final class Report implements Callable<Integer> {
         tables.put(
                 ReadmeTable.NAME,
                 new ReadmeTable(longRun.engine(), server, cluster, longRun.cluster(), verified).text());
-        List<Path> pages = new ArrayList<>(List.of(readme, docs.resolve("internals/performance.md"), docs.resolve("operate/shards.md")));
+        List<Path> pages = new ArrayList<>(
+                List.of(readme, docs.resolve("internals/performance.md"), docs.resolve("operate/shards.md")));
         DETAILS.forEach(page -> pages.add(docs.resolve("internals/performance/" + page + ".md")));
         for (Map.Entry<String, String> plot : longRun.plots().entrySet()) {
             Files.writeString(docs.resolve("internals/performance/" + plot.getKey() + ".svg"), plot.getValue());
@@ -53,7 +54,8 @@ public final class Report implements Callable<Integer> {
             Files.writeString(page, fill(page, tables));
         }
         Files.writeString(
-                docs.resolve("internals/performance/summary.svg"), Chart.of(Headline.all(engine, server, cluster, forwarding)));
+                docs.resolve("internals/performance/summary.svg"),
+                Chart.of(Headline.all(engine, server, cluster, forwarding)));
         return 0;
     }
 

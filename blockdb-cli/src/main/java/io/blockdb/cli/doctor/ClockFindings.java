@@ -14,8 +14,8 @@ final class ClockFindings {
     static List<Finding> of(Clocks clocks) {
         String problem = clocks.problem();
         if (problem != null) {
-            return List.of(
-                    Finding.warning(SECTION, NAME, problem, "see docs/operate/clocks.md for what this means for the database"));
+            return List.of(Finding.warning(
+                    SECTION, NAME, problem, "see docs/operate/clocks.md for what this means for the database"));
         }
         if (clocks.isLongPause()) {
             return List.of(Finding.warning(

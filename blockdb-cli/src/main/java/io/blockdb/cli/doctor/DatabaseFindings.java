@@ -50,7 +50,8 @@ final class DatabaseFindings {
                     ? null
                     : statistics.stats().disk().warning();
             if (filling != null) {
-                database.findings.add(Finding.warning(SECTION, "growth", filling, "make room; see docs/operate/growth.md"));
+                database.findings.add(
+                        Finding.warning(SECTION, "growth", filling, "make room; see docs/operate/growth.md"));
             }
         } catch (NoDatabaseException e) {
             database.findings.add(Finding.warning(
@@ -94,7 +95,8 @@ final class DatabaseFindings {
             add("checkpoint", LastSignature.text(statistics));
         }
         if (stats.signingProblem() != null) {
-            findings.add(Finding.problem(SECTION, "signing", stats.signingProblem(), "see docs/operate/signing-keys.md"));
+            findings.add(
+                    Finding.problem(SECTION, "signing", stats.signingProblem(), "see docs/operate/signing-keys.md"));
         }
     }
 

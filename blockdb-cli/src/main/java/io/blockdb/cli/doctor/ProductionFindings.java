@@ -130,7 +130,10 @@ final class ProductionFindings {
         long count = memberCount();
         return count == 2
                 ? Finding.warning(
-                        SECTION, name, "2: the cluster stops if either one fails", "add a third; see docs/operate/cluster.md")
+                        SECTION,
+                        name,
+                        "2: the cluster stops if either one fails",
+                        "add a third; see docs/operate/cluster.md")
                 : Finding.ok(SECTION, name, count == 1 ? "one server" : count + "; run doctor on each of them");
     }
 

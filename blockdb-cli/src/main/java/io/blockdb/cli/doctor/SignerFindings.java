@@ -45,7 +45,10 @@ final class SignerFindings {
             KeyHolder.test(signer, held.get(held.size() - 1));
         } catch (IOException e) {
             return Finding.problem(
-                    SECTION, name, signer + " does not work: " + ErrorReport.text(e), "see docs/operate/signing-keys.md");
+                    SECTION,
+                    name,
+                    signer + " does not work: " + ErrorReport.text(e),
+                    "see docs/operate/signing-keys.md");
         }
         return keys.isEmpty()
                 ? Finding.ok(SECTION, name, signer + " works")

@@ -100,9 +100,10 @@ public final class DowngradeWarning {
                     .dropWhile(release -> !creator.startsWith("blockdb " + release.version() + "."))
                     .filter(excludes)
                     .reduce((older, newer) -> newer)
-                    .map(release -> description + ", so BlockDB " + release.version()
-                            + " and older releases can no longer open it. A downgrade now needs a backup from before this change."
-                            + " If you may go back, keep such a backup and do not update it. See docs/operate/upgrade.md");
+                    .map(
+                            release -> description + ", so BlockDB " + release.version()
+                                    + " and older releases can no longer open it. A downgrade now needs a backup from before this change."
+                                    + " If you may go back, keep such a backup and do not update it. See docs/operate/upgrade.md");
         }
     }
 }

@@ -1,9 +1,0 @@
-# documents.sh TARGET: copies the documents for the distribution. A link to source code, which is not packaged, becomes its text.
-set -e
-target=$1
-cd "$(dirname "$0")/../../.."
-rm -rf "$target"
-for file in *.md docs/*.md docs/*/*.md docs/*/*/*.md; do
-    mkdir -p "$target/$(dirname "$file")"
-    sed -E 's,\[([^]]*)\]\((\.\./)*(blockdb-[a-z]+|benchmarks|clients|examples)(/[^)]*)?\),\1,g' "$file" >"$target/$file"
-done

@@ -1,0 +1,170 @@
+package io.blockdb.cli.entries;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.blockdb.cli.fixtures.CliHarness;
+import java.nio.file.Path;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** {@code find} on a directory. */
+final class FindTest {
+    private static final String[] COMMAND = {"find", "invoices"};
+
+    @TempDir
+    private Path temp;
+
+    private CliHarness cli;
+
+    @BeforeEach
+    void begin() {
+        cli = new CliHarness(temp.resolve("data"));
+        StringBuilder lines = new StringBuilder();
+        for (int i = 0; i < 30; i++) {
+            lines.append("{\"key\":\"i%02d\",\"value\":\"{\\\"customer\\\":%d,\\\"total\\\":%d}\"}\n"
+                    .formatted(i, i % 3, 10 * i));
+        }
+        cli.input(lines.toString()).run("batch", "-", "-t", "invoices").done();
+    }
+
+    private String[] arguments(String... more) {
+        String[] all = new String[COMMAND.length + more.length];
+        System.arraycopy(COMMAND, 0, all, 0, COMMAND.length);
+        System.arraycopy(more, 0, all, COMMAND.length, more.length);
+        return all;
+    }
+
+    private String keys(String... more) {
+        return cli.run(arguments(more))
+                .done()
+                .replaceAll("\\{\"key\":\"([^\"]*)\".*", "$1")
+                .replace('\n', ' ')
+                .strip();
+    }
+
+    @Test
+    void printsWhatScanPrints() {
+        String found = cli.run(arguments("--where", "total = 70")).done();
+        assertEquals(cli.run("scan", "-t", "invoices", "--prefix", "i07").done(), found);
+        assertEquals("i28 i25 i22", keys("--where", "customer = 1", "--order", "total:desc", "--limit", "3"));
+        assertEquals("i01 i04", keys("--where", "customer = 1 and total < 60", "--keys-only"));
+        assertEquals("", keys("--where", "customer = 1", "--at", "0"));
+        assertEquals(
+                "10\n", cli.run(arguments("--where", "customer = 1", "--count")).done());
+        assertEquals(
+                "{\"table\":\"invoices\",\"count\":30}\n",
+                cli.run(arguments("--count", "-o", "json")).done());
+    }
+
+    @Test
+    void usesAnIndex() {
+        cli.run("index", "create", "invoices", "by_customer", "--field", "customer", "--field", "total:desc")
+                .done();
+        assertEquals(
+                "Index by_customer already exists\n",
+                cli.run("index", "create", "invoices", "by_customer", "--field", "customer, total:desc")
+                        .done());
+        assertTrue(cli.run("index", "list").done().contains("\"fields\":\"customer, total:desc\""));
+        cli.terminals("2");
+        assertEquals(
+                "Note: index by_customer was used, and 5 entries read\n",
+                cli.run(arguments("--where", "customer = 1", "--order", "total:desc", "--limit", "3"))
+                        .err());
+        assertEquals(
+                "Note: no index was used, and 30 entries read\n",
+                cli.run(arguments()).err());
+        assertEquals(
+                "Note: index by_customer was used, and 10 entries read\n",
+                cli.run(arguments("--where", "customer = 1", "--count")).err());
+        cli.terminals("");
+        assertEquals("i28 i25 i22", keys("--where", "customer = 1", "--order", "total:desc", "--limit", "3"));
+        cli.run("index", "delete", "invoices", "by_customer").done();
+        assertEquals("", cli.run("index", "list").done());
+        cli.run("index", "delete", "invoices", "by_customer")
+                .failed(1, "Error: table 'invoices' has no index 'by_customer'");
+    }
+
+    private void importBank() {
+        cli.input("id,day,amount\n1,2026-03-31,900.10\n2,2026-03-01,\"12,400.00\"\n3,2026-04-01,0.20\n4,,0.0000001\n")
+                .run("import", "-", "--format", "csv", "--key", "id", "-t", "bank")
+                .done();
+    }
+
+    private String warnings(String where) {
+        return cli.run("find", "bank", "--where", where, "--limit", "1").err();
+    }
+
+    @Test
+    @Tag("gate")
+    void warnsOfWhatItCannotReadAlsoWithAnIndex() {
+        importBank();
+        String odd =
+                "Warning: amount:number has another type or form in 1 entry, such as '2' with \"12,400.00\"; 'import --type' converts such texts\n";
+        assertEquals(odd, warnings("amount:number > 0"));
+        assertEquals(
+                "Warning: amount has another type or form in 4 entries, such as '1' with \"900.10\"; amount:number reads texts as numbers\n",
+                warnings("amount > 100"));
+        assertEquals("Warning: no entry has the field amout (did you mean amount?)\n", warnings("amout > 100"));
+        cli.run("index", "create", "bank", "by_amount", "--field", "amount:number")
+                .done();
+        assertEquals(odd, warnings("amount:number > 100"));
+    }
+
+    @Test
+    void printsGroupsAndChosenFields() {
+        importBank();
+        assertEquals(
+                "day:month,sum(amount:number),count\n2026-03,900.10,2\n2026-04,0.20,1\n,0.0000001,1\n",
+                cli.run("find", "bank", "--group-by", "day:month", "--sum", "amount:number", "-o", "csv")
+                        .out());
+        assertEquals(
+                "{\"min(total)\":0,\"max(total)\":290,\"count\":30}\n",
+                cli.run(arguments("--min", "total", "--max", "total")).done());
+        assertEquals(
+                "key,encoding,total\ni07,text,70\n",
+                cli.run(arguments("--where", "total = 70", "--fields", "total", "-o", "csv"))
+                        .done());
+        assertTrue(
+                cli.run(arguments("--sum", "total", "--order", "total")).err().contains("take no --order"));
+    }
+
+    @Test
+    void aUniqueIndexRefusesASecondKey() {
+        cli.run("index", "create", "default", "by_n", "--field", "n", "--unique")
+                .done();
+        assertTrue(cli.run("index", "list").done().contains("\"unique\":true"));
+        cli.run("put", "a", "{\"n\":1}").done();
+        assertTrue(cli.run("put", "b", "{\"n\":1}").err().contains("unique index 'by_n' of table 'default' forbids"));
+    }
+
+    @Test
+    void aSumOfSeveralCurrenciesWarns() {
+        cli.run("put", "--table", "paid", "1", "{\"n\":1,\"Währung\":\"EUR\"}");
+        cli.run("put", "--table", "paid", "2", "{\"n\":2,\"Währung\":\"USD\"}");
+        assertEquals(
+                "Warning: a sum mixes currencies, because Währung has values such as EUR, USD; add that field to --group-by\n",
+                cli.run("find", "paid", "--sum", "n").err());
+        assertEquals(
+                "",
+                cli.run("find", "paid", "--sum", "n", "--group-by", "Währung").err());
+    }
+
+    @Test
+    void refusesWhatItCannotRead() {
+        cli.run(arguments("--where", "customer"))
+                .failed(
+                        2,
+                        "Error: 'customer': expected =, !=, <, <=, >, >=, 'in', 'contains', 'starts with' or 'is empty' at character 9, found the end");
+        cli.run(arguments("--scan-limit", "5", "--count"))
+                .failed(
+                        2,
+                        "Error: the search stopped at its limit of 5 entries of table invoices: search for less, or"
+                                + " raise the limit (--scan-limit)");
+        cli.run(arguments("--count", "--order", "total"))
+                .failed(2, "Error: --count counts every record: it takes no --limit, --order or --keys-only");
+        assertTrue(cli.run("find", "invoice").err().contains("did you mean 'invoices'?"));
+    }
+}

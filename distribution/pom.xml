@@ -1,0 +1,151 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 https://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+
+  <parent>
+    <groupId>io.blockdb</groupId>
+    <artifactId>blockdb-parent</artifactId>
+    <version>0.5.0</version>
+  </parent>
+
+  <artifactId>blockdb-distribution</artifactId>
+  <packaging>pom</packaging>
+  <name>BlockDB distribution</name>
+  <description>Assembles the programs, launchers, licences and manual in target/blockdb, and as a tar.gz.</description>
+
+  <properties>
+    <blockdb.distribution>${project.basedir}/../target</blockdb.distribution>
+    <maven.deploy.skip>true</maven.deploy.skip>
+  </properties>
+
+  <dependencies>
+    <dependency>
+      <groupId>io.blockdb</groupId>
+      <artifactId>blockdb-cli</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.blockdb</groupId>
+      <artifactId>blockdb-server</artifactId>
+    </dependency>
+  </dependencies>
+
+  <build>
+    <plugins>
+      <!-- Copies the documents, and writes the man pages and the page that checks proofs. -->
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>exec-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>documents</id>
+            <goals>
+              <goal>exec</goal>
+            </goals>
+            <phase>prepare-package</phase>
+            <configuration>
+              <executable>sh</executable>
+              <arguments>
+                <argument>src/assembly/documents.sh</argument>
+                <argument>${project.build.directory}/documents</argument>
+              </arguments>
+            </configuration>
+          </execution>
+          <execution>
+            <id>manual-pages</id>
+            <goals>
+              <goal>java</goal>
+            </goals>
+            <phase>prepare-package</phase>
+            <configuration>
+              <mainClass>io.blockdb.cli.ManualPages</mainClass>
+              <arguments>
+                <argument>${project.build.directory}/man1</argument>
+                <argument>${project.version}</argument>
+                <argument>io.blockdb.server.CommandDescription</argument>
+              </arguments>
+            </configuration>
+          </execution>
+          <execution>
+            <id>check-page</id>
+            <goals>
+              <goal>java</goal>
+            </goals>
+            <phase>prepare-package</phase>
+            <configuration>
+              <mainClass>io.blockdb.server.http.CheckPage</mainClass>
+              <arguments>
+                <argument>${project.build.directory}/check.html</argument>
+              </arguments>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <!-- Empties the folder first, because the assembly plugin only adds files, and old jars and class-data archives must not stay. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-clean-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>old-distribution</id>
+            <goals>
+              <goal>clean</goal>
+            </goals>
+            <phase>prepare-package</phase>
+            <configuration>
+              <excludeDefaultDirectories>true</excludeDefaultDirectories>
+              <filesets>
+                <fileset>
+                  <directory>${blockdb.distribution}/blockdb</directory>
+                </fileset>
+              </filesets>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <!-- Makes the distribution in target/ of the root. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-assembly-plugin</artifactId>
+        <configuration>
+          <outputDirectory>${blockdb.distribution}</outputDirectory>
+          <appendAssemblyId>false</appendAssemblyId>
+          <attach>false</attach>
+          <tarLongFileMode>posix</tarLongFileMode>
+          <!-- The owner does not depend on who builds. -->
+          <overrideUid>0</overrideUid>
+          <overrideGid>0</overrideGid>
+          <overrideUserName>root</overrideUserName>
+          <overrideGroupName>root</overrideGroupName>
+        </configuration>
+        <executions>
+          <execution>
+            <id>folder</id>
+            <goals>
+              <goal>single</goal>
+            </goals>
+            <phase>package</phase>
+            <configuration>
+              <finalName>blockdb</finalName>
+              <descriptors>
+                <descriptor>src/assembly/folder.xml</descriptor>
+              </descriptors>
+            </configuration>
+          </execution>
+          <execution>
+            <id>archive</id>
+            <goals>
+              <goal>single</goal>
+            </goals>
+            <phase>package</phase>
+            <configuration>
+              <finalName>blockdb-${project.version}</finalName>
+              <descriptors>
+                <descriptor>src/assembly/archive.xml</descriptor>
+              </descriptors>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
+</project>

@@ -46,6 +46,16 @@
       <version>${checker-qual.version}</version>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.grpc</groupId>
+      <artifactId>grpc-netty-shaded</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.grpc</groupId>
+      <artifactId>grpc-stub</artifactId>
+      <scope>test</scope>
+    </dependency>
     <!-- Sources of the outbox, for its example in the manual and for OutboxSourcesTest. -->
     <dependency>
       <groupId>com.h2database</groupId>

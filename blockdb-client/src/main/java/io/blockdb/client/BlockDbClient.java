@@ -43,6 +43,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
@@ -58,6 +59,9 @@ import org.jspecify.annotations.Nullable;
  * check what the server returns, and remember the newest checkpoint. One that does not continue it is rejected, whoever
  * signed it: {@link LedgerConflictException} carries both. The results of all other methods are not proved.
  *
+ * <p><b>Warnings.</b> A read of the past leaves out records that have expired since, and the ledger may have recording
+ * gaps. The client reports both to {@link BlockDbClientBuilder#onWarning}, by default to the log.
+ *
  * <p><b>Errors</b> are {@link BlockDbClientException}s, which are unchecked. Futures fail with the same exceptions. An
  * interrupt ends a waiting call, and the thread's interrupt flag stays set.
  *
@@ -68,13 +72,16 @@ public final class BlockDbClient implements AutoCloseable {
     private final ClientCallExecutor runner;
     private final Admin admin;
     private final ClientWrites writes;
+    private final ReadWarnings warnings;
     private final CheckpointStore store;
     private final @Nullable TrustedDatabase trusted;
     private final Set<Watch> watches = ConcurrentHashMap.newKeySet();
 
-    BlockDbClient(ClientCallExecutor runner, @Nullable Keyring keys, CheckpointStore store) {
+    BlockDbClient(
+            ClientCallExecutor runner, @Nullable Keyring keys, CheckpointStore store, Consumer<String> onWarning) {
         this.runner = runner;
         this.store = store;
+        this.warnings = new ReadWarnings(runner, onWarning);
         this.trusted = keys == null
                 ? null
                 : new TrustedDatabase(keys, store, store::ofLedger, new HttpProofs(runner::call, false));
@@ -326,7 +333,7 @@ public final class BlockDbClient implements AutoCloseable {
                 .map(entry -> Map.entry(LedgerId.parse(entry.ledger()), ResultConverter.revision(entry)))
                 .orEmpty(ErrorCode.NOT_FOUND);
         return operation -> operation
-                .send(call)
+                .send(warnings.of(key.tableName(), at != null, call))
                 .thenCompose(found -> found.isEmpty()
                         ? CompletableFuture.completedFuture(found)
                         : writes.checkRelated(found.get().getKey()).thenApply(related -> found))
@@ -348,7 +355,7 @@ public final class BlockDbClient implements AutoCloseable {
      */
     public Page<Row> scanPage(Scan scan, @Nullable String cursor) {
         return scan.requireInRange(
-                runner.call(scan.page(EntryDetail.VALUE, cursor).map(ResultConverter::rows)));
+                runner.call(scan.page(warnings, EntryDetail.VALUE, cursor).map(ResultConverter::rows)));
     }
 
     /**
@@ -356,20 +363,20 @@ public final class BlockDbClient implements AutoCloseable {
      * the scan, by default the present. A server of 0.4.0 or older refuses the cursor.
      */
     public Page<Row> scanPageUntrusted(Scan scan, @Nullable String cursor) {
-        return runner.call(scan.untrustedPage(cursor).map(ResultConverter::rows));
+        return runner.call(scan.untrustedPage(warnings, cursor).map(ResultConverter::rows));
     }
 
     /** Like {@link #scanPage}, without waiting. */
     public CompletableFuture<Page<Row>> scanPageAsync(Scan scan, @Nullable String cursor) {
         return runner.start(operation -> operation
-                .send(scan.page(EntryDetail.VALUE, cursor).map(ResultConverter::rows))
+                .send(scan.page(warnings, EntryDetail.VALUE, cursor).map(ResultConverter::rows))
                 .thenApply(scan::requireInRange));
     }
 
     /** Like {@link #scan}, but without the values, which the server does not read. */
     public Iterable<Key> keys(Scan scan) {
-        return () -> new PagingIterator<>(
-                cursor -> runner.call(scan.page(EntryDetail.KEY, cursor).map(ResultConverter::keys)));
+        return () -> new PagingIterator<>(cursor ->
+                runner.call(scan.page(warnings, EntryDetail.KEY, cursor).map(ResultConverter::keys)));
     }
 
     /**
@@ -377,8 +384,8 @@ public final class BlockDbClient implements AutoCloseable {
      * requests.
      */
     public long count(Scan scan) {
-        Iterable<Long> parts = () -> new PagingIterator<>(cursor ->
-                runner.call(scan.count(cursor).map(part -> new Page<>(List.of(part.count()), part.cursor()))));
+        Iterable<Long> parts = () -> new PagingIterator<>(cursor -> runner.call(
+                scan.count(warnings, cursor).map(part -> new Page<>(List.of(part.count()), part.cursor()))));
         return StreamSupport.stream(parts.spliterator(), false).reduce(0L, Long::sum);
     }
 
@@ -412,7 +419,8 @@ public final class BlockDbClient implements AutoCloseable {
         // A later page that is missing must not look like the end of the history.
         return cursor != null
                 ? runner.call(call)
-                : runner.call(call.orEmpty(ErrorCode.NOT_FOUND)).orElse(new Page<>(List.of(), null));
+                : runner.call(warnings.of(key.tableName(), true, call.orEmpty(ErrorCode.NOT_FOUND)))
+                        .orElse(new Page<>(List.of(), null));
     }
 
     /**
@@ -461,7 +469,7 @@ public final class BlockDbClient implements AutoCloseable {
 
     /** What has happened to the records of a table between two moments. A null {@code from} is before the first entry. */
     public Diff diff(@Nullable AsOf from, AsOf to, DiffQuery query) {
-        return new Diff(runner, from == null ? null : from.point(), to.point(), query);
+        return new Diff(runner, warnings, from == null ? null : from.point(), to.point(), query);
     }
 
     /**
@@ -473,13 +481,15 @@ public final class BlockDbClient implements AutoCloseable {
      */
     public Activity activity(@Nullable AsOf from, AsOf to, ActivityQuery query, @Nullable String cursor) {
         ActivityRequest request = new ActivityRequest(from == null ? null : from.point(), to.point(), query, cursor);
-        return runner.call(DiffCalls.activity(request, to.point(), false)).toActivity();
+        return runner.call(warnings.of(null, cursor == null, DiffCalls.activity(request, to.point(), false)))
+                .toActivity();
     }
 
     /** Like {@link #activity}, for a cursor that comes from a user, as in {@link #scanPageUntrusted}. It cannot leave the period. */
     public Activity activityUntrusted(@Nullable AsOf from, AsOf to, ActivityQuery query, @Nullable String cursor) {
         ActivityRequest request = new ActivityRequest(from == null ? null : from.point(), to.point(), query, cursor);
-        return runner.call(DiffCalls.untrustedActivity(request)).toActivity();
+        return runner.call(warnings.of(null, cursor == null, DiffCalls.untrustedActivity(request)))
+                .toActivity();
     }
 
     /**
@@ -511,12 +521,12 @@ public final class BlockDbClient implements AutoCloseable {
      * @throws RefusedException if the search cannot be parsed, or needs more than {@link Find#scanLimit} entries
      */
     public Found findPage(Find find, @Nullable String cursor) {
-        return runner.call(find.page(EntryDetail.VALUE, cursor).map(Found::of));
+        return runner.call(find.page(warnings, EntryDetail.VALUE, cursor).map(Found::of));
     }
 
     /** Like {@link #findPage}, for a cursor that comes from a user, as in {@link #scanPageUntrusted}. */
     public Found findPageUntrusted(Find find, @Nullable String cursor) {
-        return runner.call(find.untrustedPage(cursor).map(Found::of));
+        return runner.call(find.untrustedPage(warnings, cursor).map(Found::of));
     }
 
     /** The groups of a search with {@link Find#groupBy} or {@link Find#sum}. {@link #findPage} also has the gaps. */
@@ -527,13 +537,13 @@ public final class BlockDbClient implements AutoCloseable {
 
     /** Like {@link #find}, but without the values. */
     public Iterable<Key> keys(Find find) {
-        return () -> new PagingIterator<>(cursor ->
-                runner.call(find.giving(false).page(EntryDetail.KEY, cursor).map(ResultConverter::keys)));
+        return () -> new PagingIterator<>(cursor -> runner.call(
+                find.giving(false).page(warnings, EntryDetail.KEY, cursor).map(ResultConverter::keys)));
     }
 
     /** The number of entries that a search finds. The server counts them. */
     public long count(Find find) {
-        return runner.call(find.count()).count();
+        return runner.call(find.count(warnings)).count();
     }
 
     /** The indexes of the tables that the caller may read. */
@@ -583,7 +593,7 @@ public final class BlockDbClient implements AutoCloseable {
      * @throws IllegalStateException if the client has no verifier keys
      */
     public VerifiedCalls verified() {
-        return new VerifiedCalls(runner, writes, trusted(), InstantSource.system());
+        return new VerifiedCalls(runner, writes, trusted(), warnings, InstantSource.system());
     }
 
     /**
@@ -592,7 +602,7 @@ public final class BlockDbClient implements AutoCloseable {
      * @throws IllegalStateException if the client has no verifier keys
      */
     public ProvedReads proved() {
-        return new ProvedReads(trusted(), InstantSource.system());
+        return new ProvedReads(trusted(), warnings, InstantSource.system());
     }
 
     /**

@@ -14,6 +14,8 @@ import java.net.http.HttpClient;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
@@ -35,6 +37,7 @@ public final class BlockDbClientBuilder {
     private int answerLengthMax = ANSWER_LENGTH_MAX;
     private @Nullable Keyring keys;
     private CheckpointStore store = CheckpointStore.inMemory();
+    private Consumer<String> onWarning = ReadWarnings.toLog();
     private ClientClock timing = ClientClock.SYSTEM;
 
     BlockDbClientBuilder(List<String> urls) {
@@ -180,6 +183,18 @@ public final class BlockDbClientBuilder {
         return this;
     }
 
+    /**
+     * Receives a sentence whenever the answer to a historical read may lack something: records that have expired since, or
+     * changes in a {@linkplain BlockDbClient#breaks recording gap}. By default, each distinct sentence is logged once as a warning
+     * of the {@link System.Logger} {@code io.blockdb.client}.
+     *
+     * @param listener is called before the read ends, on any thread. It must not block. What it throws is only logged
+     */
+    public BlockDbClientBuilder onWarning(Consumer<String> listener) {
+        this.onWarning = Objects.requireNonNull(listener);
+        return this;
+    }
+
     /** Replaces the clock and the random numbers, for tests. */
     BlockDbClientBuilder timing(ClientClock other) {
         this.timing = other;
@@ -205,6 +220,6 @@ public final class BlockDbClientBuilder {
                         answerLengthMax,
                         HttpTransport.USER_AGENT))
                 : null;
-        return new BlockDbClient(new ClientCallExecutor(urls, transport, socketPool), keys, store);
+        return new BlockDbClient(new ClientCallExecutor(urls, transport, socketPool), keys, store, onWarning);
     }
 }

@@ -25,12 +25,14 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Diff implements Iterable<RecordChange> {
     private final ClientCallExecutor runner;
+    private final ReadWarnings reporter;
     private final @Nullable ReadPoint from;
     private final ReadPoint to;
     private final DiffQuery query;
 
-    Diff(ClientCallExecutor runner, @Nullable ReadPoint from, ReadPoint to, DiffQuery query) {
+    Diff(ClientCallExecutor runner, ReadWarnings reporter, @Nullable ReadPoint from, ReadPoint to, DiffQuery query) {
         this.runner = runner;
+        this.reporter = reporter;
         this.from = from;
         this.to = to;
         this.query = query;
@@ -52,7 +54,8 @@ public final class Diff implements Iterable<RecordChange> {
 
     /** Like {@link #page}, for a cursor that comes from a user, as in {@link BlockDbClient#scanPageUntrusted}. */
     public Page<RecordChange> pageUntrusted(@Nullable String cursor) {
-        DiffPage page = runner.call(DiffCalls.untrustedPage(from, to, query.after(bytes(cursor))))
+        DiffPage page = runner.call(reporter.of(
+                        query.table(), cursor == null, DiffCalls.untrustedPage(from, to, query.after(bytes(cursor)))))
                 .page();
         return new Page<>(page.changes(), cursorOf(page));
     }
@@ -101,6 +104,7 @@ public final class Diff implements Iterable<RecordChange> {
     }
 
     private DiffResult fetch(DiffQuery asked, @Nullable String cursor) {
-        return runner.call(DiffCalls.page(from, to, asked.after(bytes(cursor)), false));
+        return runner.call(reporter.of(
+                query.table(), cursor == null, DiffCalls.page(from, to, asked.after(bytes(cursor)), false)));
     }
 }

@@ -128,19 +128,25 @@ public final class Find {
         return this;
     }
 
-    ApiCall<PagedQuery.Page> page(EntryDetail detail, @Nullable String cursor) {
-        return selection().page(detail, parameters.get("at"), cursor, (Integer) parameters.get("limit"));
+    ApiCall<PagedQuery.Page> page(ReadWarnings warnings, EntryDetail detail, @Nullable String cursor) {
+        return reporting(warnings, cursor, selection().page(detail, parameters.get("at"), cursor, (Integer)
+                parameters.get("limit")));
     }
 
-    ApiCall<PagedQuery.Page> untrustedPage(@Nullable String cursor) {
-        return selection().untrustedPage(parameters.get("at"), cursor, (Integer) parameters.get("limit"));
+    ApiCall<PagedQuery.Page> untrustedPage(ReadWarnings warnings, @Nullable String cursor) {
+        return reporting(warnings, cursor, selection().untrustedPage(parameters.get("at"), cursor, (Integer)
+                parameters.get("limit")));
     }
 
-    ApiCall<PagedQuery.Page> count() {
-        return selection().count(parameters.get("at"), null);
+    ApiCall<PagedQuery.Page> count(ReadWarnings warnings) {
+        return reporting(warnings, null, selection().count(parameters.get("at"), null));
     }
 
     private PagedQuery selection() {
         return PagedQuery.find(table, parameters);
+    }
+
+    private <T> ApiCall<T> reporting(ReadWarnings warnings, @Nullable String cursor, ApiCall<T> call) {
+        return warnings.of(table, cursor == null && parameters.get("at") != null, call);
     }
 }

@@ -27,10 +27,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ProvedReads {
     private final TrustedDatabase trusted;
+    private final ReadWarnings warnings;
     private final InstantSource clock;
 
-    ProvedReads(TrustedDatabase trusted, InstantSource clock) {
+    ProvedReads(TrustedDatabase trusted, ReadWarnings warnings, InstantSource clock) {
         this.trusted = trusted;
+        this.warnings = warnings;
         this.clock = clock;
     }
 
@@ -77,7 +79,8 @@ public final class ProvedReads {
 
     /** The answer to any question, such as a range or a past state. Only a history has absent keys. */
     public Iterable<ProvedRevision> read(StateQuestion question) {
-        return () -> new StateRead(trusted, question, AsOf.NOW, clock.instant(), null).iterator();
+        return () -> warnings.of(new StateRead(trusted, question, AsOf.NOW, clock.instant(), null), question, AsOf.NOW)
+                .iterator();
     }
 
     /**
@@ -88,7 +91,8 @@ public final class ProvedReads {
      * @throws IllegalArgumentException if the heights do not fit the shards
      */
     public Answer answer(StateQuestion question, AsOf asOf) {
-        return new StateRead(trusted, question, asOf, clock.instant(), null).begin();
+        return warnings.of(new StateRead(trusted, question, asOf, clock.instant(), null), question, asOf)
+                .begin();
     }
 
     /**
@@ -97,7 +101,8 @@ public final class ProvedReads {
      * @param file takes the lines of a file for {@code check-state}. The file is whole when the answer has ended
      */
     public Answer answer(StateQuestion question, AsOf asOf, Consumer<String> file) {
-        return new StateRead(trusted, question, asOf, clock.instant(), file).begin();
+        return warnings.of(new StateRead(trusted, question, asOf, clock.instant(), file), question, asOf)
+                .begin();
     }
 
     /** The pages of an answer with their evidence. With shards, they may have only a part of a transaction. */
@@ -113,6 +118,8 @@ public final class ProvedReads {
      * @param changes takes each record once it is checked
      */
     public Verdict diff(@Nullable AsOf from, AsOf to, DiffQuery query, Consumer<RecordChange> changes) {
-        return new DiffRead(trusted, from, to, query, clock.instant()).proved(changes);
+        Verdict verdict = new DiffRead(trusted, from, to, query, clock.instant()).proved(changes);
+        warnings.reportBreaks(query.table(), from, to.point());
+        return verdict;
     }
 }

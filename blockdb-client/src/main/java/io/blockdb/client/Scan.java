@@ -131,12 +131,12 @@ public record Scan(
         return new Scan(table, prefix, from, to, at, reverse, rows, cut, sinceExpired);
     }
 
-    ApiCall<PagedQuery.Page> page(EntryDetail detail, @Nullable String cursor) {
-        return selection().page(detail, moment(), cursor, pageSize);
+    ApiCall<PagedQuery.Page> page(ReadWarnings warnings, EntryDetail detail, @Nullable String cursor) {
+        return reporting(warnings, cursor, selection().page(detail, moment(), cursor, pageSize));
     }
 
-    ApiCall<PagedQuery.Page> untrustedPage(@Nullable String cursor) {
-        return selection().untrustedPage(moment(), cursor, pageSize);
+    ApiCall<PagedQuery.Page> untrustedPage(ReadWarnings warnings, @Nullable String cursor) {
+        return reporting(warnings, cursor, selection().untrustedPage(moment(), cursor, pageSize));
     }
 
     private PagedQuery selection() {
@@ -153,10 +153,13 @@ public record Scan(
         return page;
     }
 
-    ApiCall<PagedQuery.Page> count(@Nullable String cursor) {
-        return PagedQuery.scan(TableName.of(table), range(), false, false)
-                .sinceExpired(sinceExpired)
-                .count(moment(), cursor);
+    ApiCall<PagedQuery.Page> count(ReadWarnings warnings, @Nullable String cursor) {
+        return reporting(
+                warnings,
+                cursor,
+                PagedQuery.scan(TableName.of(table), range(), false, false)
+                        .sinceExpired(sinceExpired)
+                        .count(moment(), cursor));
     }
 
     KeyRange range() {
@@ -166,5 +169,9 @@ public record Scan(
     @Nullable
     Object moment() {
         return cut == null ? at : cut;
+    }
+
+    private <T> ApiCall<T> reporting(ReadWarnings warnings, @Nullable String cursor, ApiCall<T> call) {
+        return warnings.of(TableName.of(table), cursor == null && moment() != null, call);
     }
 }

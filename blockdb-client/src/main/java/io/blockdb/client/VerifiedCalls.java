@@ -33,12 +33,19 @@ public final class VerifiedCalls {
     private final ClientCallExecutor runner;
     private final ClientWrites writes;
     private final TrustedDatabase trusted;
+    private final ReadWarnings warnings;
     private final InstantSource clock;
 
-    VerifiedCalls(ClientCallExecutor runner, ClientWrites writes, TrustedDatabase trusted, InstantSource clock) {
+    VerifiedCalls(
+            ClientCallExecutor runner,
+            ClientWrites writes,
+            TrustedDatabase trusted,
+            ReadWarnings warnings,
+            InstantSource clock) {
         this.runner = runner;
         this.writes = writes;
         this.trusted = trusted;
+        this.warnings = warnings;
         this.clock = clock;
     }
 
@@ -157,7 +164,8 @@ public final class VerifiedCalls {
      * @throws IllegalArgumentException if the question names blocks or a page, or the heights do not fit the shards
      */
     public Answer read(StateQuestion question, AsOf asOf) {
-        return new ReceiptRead(trusted, question, asOf, clock.instant()).begin();
+        return warnings.of(new ReceiptRead(trusted, question, asOf, clock.instant()), question, asOf)
+                .begin();
     }
 
     /**
@@ -168,6 +176,8 @@ public final class VerifiedCalls {
      * @param changes takes each record once it is checked
      */
     public Verdict diff(@Nullable AsOf from, AsOf to, DiffQuery query, Consumer<RecordChange> changes) {
-        return new DiffRead(trusted, from, to, query, clock.instant()).verified(changes);
+        Verdict verdict = new DiffRead(trusted, from, to, query, clock.instant()).verified(changes);
+        warnings.reportBreaks(query.table(), from, to.point());
+        return verdict;
     }
 }

@@ -55,7 +55,9 @@ class RequestsTest {
         Scan scan = Scan.of("t").from(VALUE).to(new byte[] {2}).at(7).reversed().pageSize(3);
         assertEquals(
                 "/api/v1/scan?table=t&encoding=base64&from=AQ%3D%3D&to=Ag%3D%3D&reverse=true&cursor=c%26d&limit=3",
-                scan.page(EntryDetail.VALUE, "c&d").request().path());
+                scan.page(new ReadWarnings(null, warning -> {}), EntryDetail.VALUE, "c&d")
+                        .request()
+                        .path());
         refused(() -> scan.prefix("x"));
         refused(() -> Scan.of("t").pageSize(0));
         refused(() -> Scan.of("t").pageSize(1001));

@@ -49,9 +49,11 @@ export function questionInWords({ parts }, { kind, from, to, filters }) {
     const known = name === "author" && names.get(text);
     return [FILTERS.get(name) ?? name, known ? html`${stored(known)} <span class="aside">${shown}</span>` : shown];
   };
+  const hidesExpired = kind === "find" && !!to && !filters.some(([name]) => name === "since_expired");
   return [
     ["After", kind !== "find" && (from ? momentInWords(from) : "the beginning of the ledger")],
     [kind === "find" ? "As they were at" : "Until", end],
+    ["Left out", hidesExpired && "any records that have expired since then"],
     ["Filters", filters.length === 0 && "none"],
     ...filters.map(inWords),
   ];

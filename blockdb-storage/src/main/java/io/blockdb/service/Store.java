@@ -78,22 +78,4 @@ public interface Store {
      * @param to if it is {@linkplain ReadPoint#only only for one key}, the losses of other shards may be left out
      */
     List<String> breakWarnings(@Nullable TableName table, @Nullable ReadPoint from, ReadPoint to) throws IOException;
-
-    /**
-     * The warnings beside the state of a past time. A cut gets none, because clients pin each of their reads to one, and that must
-     * stay cheap.
-     */
-    default List<String> breakWarningsAt(TableName table, ReadPoint at) {
-        return at.isTime() ? breakWarningsOrFailure(table, null, at) : List.of();
-    }
-
-    /** As {@link #breakWarnings}, beside an answer that is ready. A failure becomes a warning, and does not cost that answer. */
-    default List<String> breakWarningsOrFailure(@Nullable TableName table, @Nullable ReadPoint from, ReadPoint to) {
-        try {
-            return breakWarnings(table, from, to);
-        } catch (IOException | StoreException | IllegalArgumentException e) {
-            return List.of("Changes may be missing: the breaks of this period cannot be read (" + ErrorCode.of(e)
-                    + "). Ask again later.");
-        }
-    }
 }

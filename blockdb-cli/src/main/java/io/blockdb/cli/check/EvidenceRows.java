@@ -143,6 +143,12 @@ public record EvidenceRows(Evidence evidence) {
         } catch (IllegalArgumentException e) {
             lines.add("Sum:       not computed: " + Text.printable(String.valueOf(e.getMessage())));
         }
+        if (!hasPeriod()
+                && answer.question().to() != null
+                && !answer.question().parameters().containsKey("since_expired")) {
+            lines.add(
+                    "Expiry:    if records have expired since then, they are left out: --since-expired includes them");
+        }
         if (answer.question().parameters().containsKey("where")) {
             lines.add("Condition: it skips erased values, and values of other types");
         }

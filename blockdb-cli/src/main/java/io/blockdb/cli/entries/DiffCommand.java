@@ -22,6 +22,7 @@ import io.blockdb.service.DiffResult;
 import io.blockdb.service.Entry;
 import io.blockdb.service.Moment;
 import io.blockdb.service.NoSuchMomentException;
+import io.blockdb.service.ReadNotes;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.service.SearchNotes;
 import io.blockdb.text.Encoding;
@@ -130,7 +131,7 @@ public final class DiffCommand extends BaseCommand {
         }
         UnknownTable.refuse(db, query.table());
         DiffTotals all = printer.end(totals);
-        breaks(db, first).forEach(messages()::warning);
+        messages().notes(notes(db, first));
         return explain(messages(), listing.notes(), all.counts().equals(DiffTotals.NONE.counts()), all);
     }
 
@@ -143,9 +144,9 @@ public final class DiffCommand extends BaseCommand {
         return empty && !notes.warnings().isEmpty() ? ExitCode.NO : exitCode(totals);
     }
 
-    private List<String> breaks(Database db, @Nullable AsOf start) throws IOException {
-        return db.store()
-                .breakWarningsOrFailure(
+    private ReadNotes notes(Database db, @Nullable AsOf start) throws IOException {
+        return db.notes()
+                .ofChanges(
                         table.toRead(),
                         start == null ? null : start.point(),
                         period.end().point());
@@ -226,7 +227,7 @@ public final class DiffCommand extends BaseCommand {
         }
         DiffTotals totals = printer.end(result.gaps());
         checked.printSummary(session(), query, verdict);
-        database().reading(db -> breaks(db, start)).forEach(messages()::warning);
+        messages().notes(database().reading(db -> notes(db, start)));
         return exitCode(totals);
     }
 }

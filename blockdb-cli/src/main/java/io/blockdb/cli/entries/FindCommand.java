@@ -172,8 +172,7 @@ public final class FindCommand extends RecordsCommand {
 
     private Moment moment(Database db, Query query) throws IOException {
         Moment moment = AtOption.of(db, sinceExpired.with(at));
-        sinceExpired.noteForRange(db, at, query.table(), KeyRange.all()).ifPresent(messages()::note);
-        AtOption.breaks(db, at, query.table(), null).forEach(messages()::warning);
+        messages().notes(db.notes().ofRange(query.table(), sinceExpired.point(at), KeyRange.all()));
         return moment;
     }
 

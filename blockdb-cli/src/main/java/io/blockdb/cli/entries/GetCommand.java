@@ -207,12 +207,9 @@ public final class GetCommand extends BaseCommand {
         read.printSummary();
         if (at != null) {
             byte[] bytes = found.isEmpty() || decoded == null ? exact : decoded;
-            database().reading(db -> AtOption.breaks(db, at, name, bytes)).forEach(messages()::warning);
-        }
-        if (found.isEmpty() && sinceExpired.hides(at)) {
-            database()
-                    .reading(db -> sinceExpired.noteForKey(db, at, name, exact))
-                    .ifPresent(messages()::note);
+            messages()
+                    .notes(database()
+                            .reading(db -> db.notes().ofKey(name, sinceExpired.point(at), bytes, !found.isEmpty())));
         }
         return value == null ? ExitCode.NO : ExitCode.DONE;
     }
@@ -254,15 +251,10 @@ public final class GetCommand extends BaseCommand {
         }
         if (found == null) {
             UnknownTable.note(db, name, messages());
-            sinceExpired.noteForKey(db, at, name, exact).ifPresent(messages()::note);
         }
         if (at != null) {
-            AtOption.breaks(
-                            db,
-                            at,
-                            name,
-                            found == null ? exact : found.revision().key())
-                    .forEach(messages()::warning);
+            byte[] bytes = found == null ? exact : found.revision().key();
+            messages().notes(db.notes().ofKey(name, sinceExpired.point(at), bytes, found != null));
         }
         return Optional.ofNullable(found);
     }

@@ -21,6 +21,7 @@ import io.blockdb.proof.ProvedRevision;
 import io.blockdb.proof.StateQuestion;
 import io.blockdb.service.BlockRef;
 import io.blockdb.service.Entry;
+import io.blockdb.service.ReadNotes;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.text.TimeToLive;
 import io.blockdb.text.UsageException;
@@ -99,21 +100,20 @@ public final class HistoryCommand extends RecordsCommand {
         byte[] bytes = key.bytes();
         if (proved.asked()) {
             int exit = proved(StateQuestion.history(name, bytes), format);
-            database().reading(db -> breaks(db, name, bytes)).forEach(messages()::warning);
+            messages().notes(database().reading(db -> notes(db, name, bytes)));
             return exit;
         }
         boolean found = database().reading(db -> {
             boolean any = print(db, name, bytes, format);
-            breaks(db, name, bytes).forEach(messages()::warning);
+            messages().notes(notes(db, name, bytes));
             return any;
         });
         return found ? ExitCode.DONE : ErrorReport.NOT_FOUND.report(messages());
     }
 
-    private List<String> breaks(Database db, TableName name, byte[] bytes) throws IOException {
+    private ReadNotes notes(Database db, TableName name, byte[] bytes) throws IOException {
         ReadPoint end = to == null ? AtOption.asOf(at).point() : ReadPoint.NOW.time(to);
-        return db.store()
-                .breakWarningsOrFailure(name, from == null ? null : ReadPoint.NOW.time(from), end.only(name, bytes));
+        return db.notes().ofChanges(name, from == null ? null : ReadPoint.NOW.time(from), end.only(name, bytes));
     }
 
     private int proved(StateQuestion question, OutputFormat format) throws IOException {

@@ -185,10 +185,12 @@ public final class LogCommand extends BaseCommand {
                             + " of followers and relays, which --bookkeeping shows");
         }
         summarize(found, gaps, db.spansShards() ? "up to " : "");
-        db.store()
-                .breakWarningsOrFailure(
-                        only, start == null ? null : start.point(), period.end().point())
-                .forEach(messages()::warning);
+        messages()
+                .notes(db.notes()
+                        .ofChanges(
+                                only,
+                                start == null ? null : start.point(),
+                                period.end().point()));
         boolean empty = found == 0 && cursor == null;
         if (empty && notes.searched().isEmpty() && !query.authors().isEmpty()) {
             messages()

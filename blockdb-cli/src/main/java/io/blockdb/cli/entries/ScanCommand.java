@@ -129,8 +129,7 @@ public final class ScanCommand extends RecordsCommand {
         long most = limit == null ? (terminal ? TERMINAL_LIMIT : 0) : limit;
         return database().reading(db -> {
             boolean none = scan(db, name, range, format, most == 0 ? Long.MAX_VALUE : most);
-            sinceExpired.noteForRange(db, at, name, range).ifPresent(messages()::note);
-            AtOption.breaks(db, at, name, null).forEach(messages()::warning);
+            messages().notes(db.notes().ofRange(name, sinceExpired.point(at), range));
             if (none) {
                 UnknownTable.note(db, name, messages());
             }
@@ -158,14 +157,9 @@ public final class ScanCommand extends RecordsCommand {
         }
         read.printSummary();
         if (at != null) {
-            database()
-                    .reading(db -> AtOption.breaks(db, at, question.table(), null))
-                    .forEach(messages()::warning);
-        }
-        if (sinceExpired.hides(at)) {
-            database()
-                    .reading(db -> sinceExpired.noteForRange(db, at, question.table(), keys.range()))
-                    .ifPresent(messages()::note);
+            messages()
+                    .notes(database()
+                            .reading(db -> db.notes().ofRange(question.table(), sinceExpired.point(at), keys.range())));
         }
         return ExitCode.DONE;
     }
@@ -175,8 +169,7 @@ public final class ScanCommand extends RecordsCommand {
             SingleShardGuard.note(db, name, messages());
             long found = AtOption.of(db, sinceExpired.with(at))
                     .count(name, range, session().cancellation()::check);
-            sinceExpired.noteForRange(db, at, name, range).ifPresent(messages()::note);
-            AtOption.breaks(db, at, name, null).forEach(messages()::warning);
+            messages().notes(db.notes().ofRange(name, sinceExpired.point(at), range));
             if (found == 0) {
                 UnknownTable.note(db, name, messages());
             }

@@ -10,6 +10,7 @@ import io.blockdb.cli.options.AtOption;
 import io.blockdb.cli.options.AttachedValueCheck;
 import io.blockdb.cli.options.BaseCommand;
 import io.blockdb.cli.options.KeyRangeOptions;
+import io.blockdb.cli.options.SinceExpiredOption;
 import io.blockdb.cli.options.TableOption;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
@@ -94,6 +95,9 @@ public final class ExportCommand extends BaseCommand {
             description = "Export the tables as they were at this height, time, or cut of shards.")
     private @Nullable AtOption at;
 
+    @Mixin
+    private SinceExpiredOption sinceExpired;
+
     @Option(
             names = "--format",
             paramLabel = "FORMAT",
@@ -166,6 +170,7 @@ public final class ExportCommand extends BaseCommand {
             throw new UsageException("--table " + table + ": system tables are not exported; 'scan' prints them");
         }
         KeyRange range = keys.range();
+        at = sinceExpired.with(at);
         ExportTarget.check("--output", file, force);
         if (definitions) {
             return exportDefinitions(format, only, range);
@@ -272,7 +277,7 @@ public final class ExportCommand extends BaseCommand {
     private int export(Database db, @Nullable TableName only, KeyRange range, ExportTarget target, ExportRowWriter rows)
             throws IOException {
         Moment snapshot = AtOption.of(db, at);
-        AtOption.breaks(db, at, only, null).forEach(messages()::warning);
+        messages().notes(db.notes().ofRange(only, sinceExpired.point(at), range));
         boolean shown = showsProgress();
         Exporter exporter;
         try (ProgressBar bar = new ProgressBar(session(), "Exporting", shown)) {
@@ -344,6 +349,9 @@ public final class ExportCommand extends BaseCommand {
             snapshot.tables(false);
             return true;
         } catch (IndexBehindException e) {
+            if (at != null && at.sinceExpired()) {
+                throw e; // A scan of the ledger judges expiry only at the present.
+            }
             messages().note("the index is missing or far behind, so the ledger is read instead");
             return false;
         }

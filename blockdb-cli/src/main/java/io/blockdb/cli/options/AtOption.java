@@ -1,6 +1,5 @@
 package io.blockdb.cli.options;
 
-import io.blockdb.base.TableName;
 import io.blockdb.cli.backend.Database;
 import io.blockdb.client.AsOf;
 import io.blockdb.postgres.history.SourceTime;
@@ -93,22 +92,6 @@ public record AtOption(
                 ? AsOf.time(Instant.EPOCH.plus(at.moment, ChronoUnit.MICROS))
                 : new AsOf(at.cut != null ? at.cut.heights() : List.of(at.moment), null);
         return at.sinceExpired ? asOf.withSinceExpired() : asOf;
-    }
-
-    /**
-     * The warnings for a past state: one for each break up to its moment. The present gets none.
-     *
-     * @param table null for all tables
-     * @param key the only key that was read, or null
-     */
-    public static List<String> breaks(
-            Database db, @Nullable AtOption at, @Nullable TableName table, byte @Nullable [] key) throws IOException {
-        ReadPoint moment = asOf(at).point();
-        return moment.isPresent()
-                ? List.of()
-                : db.store()
-                        .breakWarningsOrFailure(
-                                table, null, table == null || key == null ? moment : moment.only(table, key));
     }
 
     /**

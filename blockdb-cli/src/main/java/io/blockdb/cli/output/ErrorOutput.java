@@ -1,5 +1,6 @@
 package io.blockdb.cli.output;
 
+import io.blockdb.service.ReadNotes;
 import io.blockdb.text.Text;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -44,6 +45,12 @@ public final class ErrorOutput {
     /** Prints something that the user should know, although nothing went wrong. */
     public void note(String message) {
         line("Note: " + Text.printable(message));
+    }
+
+    /** Prints why the answer to a read may lack something. */
+    public void notes(ReadNotes notes) {
+        notes.expiry().forEach(this::note);
+        notes.breaks().forEach(this::warning);
     }
 
     /** Prints a line as it is. Keys and values in it must be {@link Text#printable}. */

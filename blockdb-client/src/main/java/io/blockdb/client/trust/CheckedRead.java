@@ -2,6 +2,7 @@ package io.blockdb.client.trust;
 
 import io.blockdb.base.LedgerId;
 import io.blockdb.client.Answer;
+import io.blockdb.client.AsOf;
 import io.blockdb.client.UnprovedException;
 import io.blockdb.client.Verdict;
 import io.blockdb.proof.EntryLeaf;
@@ -16,6 +17,7 @@ import java.util.Deque;
 import java.util.Iterator;
 import java.util.NoSuchElementException;
 import java.util.Optional;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,6 +35,9 @@ public abstract sealed class CheckedRead implements Answer permits ReceiptRead, 
     private final Deque<ProvedRevision> rows = new ArrayDeque<>();
     private @Nullable ProvedRevision first;
     private @Nullable ProvedRevision last;
+    private @Nullable Consumer<String> expiryListener;
+    private @Nullable Instant timeRead;
+    private @Nullable Runnable afterFirstFetch;
     private boolean withAbsent;
     private boolean ended;
     private @Nullable RuntimeException failure;
@@ -77,6 +82,7 @@ public abstract sealed class CheckedRead implements Answer permits ReceiptRead, 
     final void add(LedgerId ledger, ProvedRevision revision, boolean salted) {
         last = revision;
         if (!withAbsent && !revision.existsAt(now)) {
+            noteIfExpiredSince(revision);
             return;
         }
         ProvedEntry erasure = revision.state() == ProvedRevision.State.WITHHELD && salted
@@ -100,6 +106,28 @@ public abstract sealed class CheckedRead implements Answer permits ReceiptRead, 
         rows.add(row);
     }
 
+    /** Tells a listener, at most once, that this read of a past moment leaves out a record that has expired. */
+    public final void onExpiredSince(AsOf asked, Consumer<String> listener) {
+        expiryListener = asked.equals(AsOf.NOW) && question.at().isEmpty() ? null : listener;
+        timeRead = asked.time();
+    }
+
+    /** Runs an action once the first part of the answer is checked, and never for a read that fails before. */
+    public final void afterFirstFetch(Runnable action) {
+        afterFirstFetch = action;
+    }
+
+    /** A height has no proved time, so the record may also have expired before it. */
+    private void noteIfExpiredSince(ProvedRevision absent) {
+        if (expiryListener != null && absent.existsAt(timeRead == null ? 0 : micros(timeRead))) {
+            expiryListener.accept(
+                    timeRead == null
+                            ? "If records have expired since then, they are left out: with a time, withSinceExpired() includes them."
+                            : "Some records have expired since then, and are left out: withSinceExpired() includes them.");
+            expiryListener = null;
+        }
+    }
+
     /** Makes rows of deleted and expired keys too. */
     final Answer withAbsent() {
         withAbsent = true;
@@ -117,6 +145,10 @@ public abstract sealed class CheckedRead implements Answer permits ReceiptRead, 
         try {
             while (rows.isEmpty() && !ended) {
                 ended = !fetch();
+                if (afterFirstFetch != null) {
+                    afterFirstFetch.run();
+                    afterFirstFetch = null;
+                }
             }
         } catch (RuntimeException e) {
             failure = e;

@@ -3,10 +3,12 @@ package io.blockdb.client.wire;
 import io.blockdb.base.LedgerId;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.service.ErrorCode;
+import io.blockdb.service.ReadNotes;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -44,6 +46,17 @@ public record ApiCall<T>(
     public ApiCall<Optional<T>> orEmptyIf(Predicate<ApiProblem> empty) {
         return new ApiCall<>(
                 request, response -> response.isGood() ? Optional.of(reader.read(response)) : Optional.empty(), empty);
+    }
+
+    /** The same call, which also hands over the notes in its answer, or in a refusal that it accepts. */
+    public ApiCall<T> withNotes(Consumer<ReadNotes> notes) {
+        Reader<ApiResponse, T> both = response -> {
+            T result = reader.read(response);
+            ResponseFields fields = response.fields();
+            notes.accept(new ReadNotes(fields.items("warnings", String.class), fields.items("breaks", String.class)));
+            return result;
+        };
+        return new ApiCall<>(request, both, accepted);
     }
 
     /** Directs the call to one ledger, unless that is null. */

@@ -8,6 +8,7 @@ import io.blockdb.server.net.RequestLimits;
 import io.blockdb.server.security.GuardedStore;
 import io.blockdb.service.DiffResult;
 import io.blockdb.service.Moment;
+import io.blockdb.service.ReadNotes;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.service.Task;
 import io.blockdb.v1.ChangeEvent;
@@ -96,8 +97,8 @@ record DiffMethod(RequestLimits requests) {
 
         private DiffResponse page(Moment moment) throws IOException {
             DiffResult result = moment.diff(from, query.limit((int) Math.min(left, query.limit())));
-            List<String> breaks =
-                    query.position() == null ? store.breakWarningsOrFailure(query.table(), from, to) : List.of();
+            ReadNotes readNotes =
+                    query.position() == null ? store.notes().ofChanges(query.table(), from, to) : ReadNotes.NONE;
             from = result.start();
             to = result.to().in(to);
             query = query.after(result.page().next());
@@ -106,7 +107,7 @@ record DiffMethod(RequestLimits requests) {
                     .setSince(Objects.toString(result.from(), ""))
                     .setAt(result.to().toString())
                     .setSearched(result.notes().searched())
-                    .addAllWarnings(result.notes().with(breaks).warnings());
+                    .addAllWarnings(result.notes().with(readNotes.all()).warnings());
             DiffTotals filtered = query.output() == DiffQuery.Content.TOTALS
                     ? totals
                     : result.page().totals();

@@ -11,6 +11,7 @@ import io.blockdb.service.Deadline;
 import io.blockdb.service.Entry;
 import io.blockdb.service.EntryDetail;
 import io.blockdb.service.Moment;
+import io.blockdb.service.ReadNotes;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.service.SearchResultPage;
 import io.blockdb.v1.CurrencyField;
@@ -61,15 +62,15 @@ record FindMethod(GrpcArguments asked, Duration timeout, RequestLimits requests)
         GuardedStore store = GrpcArguments.store(call, query.table());
         Search search = new Search(this, call, query, request);
         ReadPoint at = GrpcArguments.at(call, store, request.getOptions(), false);
-        return ListWarnings.of(call, store, query.table(), at, KeyRange.all())
-                .thenCompose(warnings -> {
-                    search.unsent = warnings;
-                    return store.read(at);
-                })
-                .thenCompose(moment -> call.repeat(() -> {
-                    store.check(query.table(), false);
-                    return search.next(moment);
-                }));
+        CompletableFuture<Moment> moment = store.read(at);
+        return moment.thenCompose(fixed -> ReadMethods.notes(call, store, query.table(), at, KeyRange.all()))
+                .thenCompose(notes -> {
+                    search.unsent = notes;
+                    return call.repeat(() -> {
+                        store.check(query.table(), false);
+                        return search.next(moment.join());
+                    });
+                });
     }
 
     private static Query query(FindRequest request) {
@@ -107,7 +108,7 @@ record FindMethod(GrpcArguments asked, Duration timeout, RequestLimits requests)
         private final Queue<SearchResultPage.Hit> hits = new ArrayDeque<>();
         private final Queue<Hits.Group> groups = new ArrayDeque<>();
         private byte @Nullable [] position;
-        private ListWarnings unsent = ListWarnings.NONE;
+        private ReadNotes unsent = ReadNotes.NONE;
         private String index = "";
         private long left;
 
@@ -123,7 +124,7 @@ record FindMethod(GrpcArguments asked, Duration timeout, RequestLimits requests)
         CompletableFuture<Boolean> next(Moment moment) throws IOException {
             FindResponse.Builder answer =
                     FindResponse.newBuilder().addAllBreaks(unsent.breaks()).addAllWarnings(unsent.expiry());
-            unsent = ListWarnings.NONE;
+            unsent = ReadNotes.NONE;
             if (hits.isEmpty() && groups.isEmpty()) {
                 search(moment, answer);
             }

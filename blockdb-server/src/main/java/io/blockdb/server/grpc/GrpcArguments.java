@@ -18,7 +18,6 @@ import io.blockdb.service.HostedStore;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.service.Store;
 import io.blockdb.service.StoreException;
-import io.blockdb.service.Task;
 import io.blockdb.v1.BatchRequest;
 import io.blockdb.v1.OnBehalfOf;
 import io.blockdb.v1.Operation;
@@ -28,7 +27,6 @@ import java.time.Duration;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** Checks what a request says, and converts it to the types of the store. */
@@ -127,13 +125,6 @@ record GrpcArguments(ServerConfig config) {
                 .consistency(consistency, lag)
                 .announcing(length -> call.memory().acquire((long) VALUE_COPIES * length));
         return point(now, "at", options.getAt(), store, oneKey).sinceExpired(options.getSinceExpired());
-    }
-
-    /** The warnings beside a past state. Only these need a thread that may block. */
-    static CompletableFuture<List<String>> breaks(GrpcCall call, HostedStore store, TableName table, ReadPoint at) {
-        return at.isTime()
-                ? Task.later(call.threads(), () -> store.breakWarningsAt(table, at))
-                : CompletableFuture.completedFuture(List.of());
     }
 
     /** The moment that a field names; the present if it is empty. */

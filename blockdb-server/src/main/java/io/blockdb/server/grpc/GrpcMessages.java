@@ -9,9 +9,9 @@ import io.blockdb.server.net.InputSanitizer;
 import io.blockdb.service.BlockRef;
 import io.blockdb.service.Entry;
 import io.blockdb.service.ErrorCode;
+import io.blockdb.service.ReadNotes;
 import io.blockdb.service.StoreException;
 import io.blockdb.service.WriteResult;
-import java.util.List;
 import java.util.Objects;
 
 /** Converts what the store returns to messages. */
@@ -78,14 +78,10 @@ final class GrpcMessages {
     }
 
     static StoreException notFound(byte[] key) {
-        return notFound(key, List.of());
+        return notFound(key, ReadNotes.NONE);
     }
 
-    /** @param warnings sentences that follow the message */
-    static StoreException notFound(byte[] key, List<String> warnings) {
-        return new StoreException(
-                ErrorCode.NOT_FOUND,
-                "key '" + InputSanitizer.key(key) + "' not found"
-                        + (warnings.isEmpty() ? "" : ". " + String.join(" ", warnings)));
+    static StoreException notFound(byte[] key, ReadNotes notes) {
+        return new StoreException(ErrorCode.NOT_FOUND, notes.after("key '" + InputSanitizer.key(key) + "' not found"));
     }
 }

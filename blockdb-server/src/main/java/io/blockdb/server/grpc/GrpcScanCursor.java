@@ -5,13 +5,13 @@ import io.blockdb.db.KeyRange;
 import io.blockdb.server.security.GuardedStore;
 import io.blockdb.service.EntryDetail;
 import io.blockdb.service.Moment;
+import io.blockdb.service.ReadNotes;
 import io.blockdb.service.ScanCursor;
 import io.blockdb.service.StoreScan;
 import io.blockdb.v1.ScanRequest;
 import io.blockdb.v1.ScanResponse;
 import java.io.IOException;
 import java.util.Arrays;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -41,12 +41,12 @@ final class GrpcScanCursor {
         this.left = GrpcArguments.limit(request.getLimit());
     }
 
-    /** Sends the next message, and completes with whether another one follows. The first one has the warnings. */
-    CompletableFuture<Boolean> next(Moment moment, ListWarnings warnings) throws IOException {
+    /** Sends the next message, and completes with whether another one follows. The first one has the notes. */
+    CompletableFuture<Boolean> next(Moment moment, ReadNotes notes) throws IOException {
         store.check(table, false);
         ScanResponse.Builder answer = ScanResponse.newBuilder();
         if (!begun) {
-            answer.addAllBreaks(warnings.breaks()).addAllWarnings(request.getExpired() ? List.of() : warnings.expiry());
+            answer.addAllBreaks(notes.breaks()).addAllWarnings(notes.expiry());
             begun = true;
         }
         int wanted = (int) Math.min(left, ENTRIES_MAX);

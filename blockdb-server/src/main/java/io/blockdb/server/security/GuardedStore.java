@@ -7,7 +7,6 @@ import io.blockdb.db.Condition;
 import io.blockdb.db.ConflictException;
 import io.blockdb.db.DueCount;
 import io.blockdb.db.DuplicateKeyException;
-import io.blockdb.db.KeyRange;
 import io.blockdb.db.Operation;
 import io.blockdb.db.RefusedException;
 import io.blockdb.db.RetentionRule;
@@ -19,9 +18,9 @@ import io.blockdb.db.results.TableCreation;
 import io.blockdb.service.Consistency;
 import io.blockdb.service.Entry;
 import io.blockdb.service.EntryDetail;
-import io.blockdb.service.ExpiryWarnings;
 import io.blockdb.service.HostedStore;
 import io.blockdb.service.Moment;
+import io.blockdb.service.ReadNotesFinder;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.service.Recording;
 import io.blockdb.service.TableDefinitions;
@@ -34,7 +33,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.IntConsumer;
@@ -444,36 +442,9 @@ public final class GuardedStore implements HostedStore {
         return store.breakWarnings(table, from, to, shown.and(each -> caller.mayAudit() || caller.mayRead(each)));
     }
 
-    /** As {@link #breakWarningsAt}, for a key that was not found. They also say if it has expired since. */
-    public List<String> absenceWarnings(TableName table, ReadPoint at, byte[] key) throws IOException {
-        if (!at.isTime()) {
-            return List.of();
-        }
-        List<String> warnings =
-                new ArrayList<>(sentences(expirySearch(table, at).ofKey(key)));
-        warnings.addAll(breakWarningsAt(table, at));
-        return warnings;
-    }
-
-    /** The warning that a list of a past time lacks records that have expired since. As with breaks, a cut gets none. */
-    public List<String> expiryWarnings(TableName table, ReadPoint at, KeyRange range) throws IOException {
-        return at.isTime() ? sentences(expirySearch(table, at).ofRange(range)) : List.of();
-    }
-
-    /** The same for several keys that were not found. */
-    public List<String> expiryWarnings(TableName table, ReadPoint at, List<byte[]> absent) throws IOException {
-        return at.isTime() ? sentences(expirySearch(table, at).ofKeys(absent)) : List.of();
-    }
-
-    private static List<String> sentences(Optional<String> warning) {
-        return warning.map(text -> Character.toUpperCase(text.charAt(0)) + text.substring(1) + ".").stream()
-                .toList();
-    }
-
-    /** The search shows no record, so it adds no line to the log of reads. */
-    private ExpiryWarnings expirySearch(TableName table, ReadPoint at) throws IOException {
-        Caller unused = requireSeen(table, at);
-        return new ExpiryWarnings(store, at, table, "since_expired");
+    /** Finds what to send beside the answer to a read of this store. */
+    public ReadNotesFinder notes() {
+        return ReadNotesFinder.forServer(this, store);
     }
 
     /** Whoever may list the changes of a table may know its breaks. Null stands for any table. */

@@ -1,5 +1,6 @@
 package io.blockdb.server.http.json;
 
+import io.blockdb.service.ReadNotes;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -117,13 +118,11 @@ public final class HttpProblem extends RuntimeException {
         return this;
     }
 
-    /** The same problem, with sentences after its message. */
-    public HttpProblem warning(List<String> sentences) {
-        if (sentences.isEmpty()) {
-            return this;
-        }
-        HttpProblem longer = new HttpProblem(kind, getMessage() + ". " + String.join(" ", sentences));
+    /** The same problem, with notes after its message, and in fields for programs. */
+    public HttpProblem with(ReadNotes notes) {
+        HttpProblem longer = new HttpProblem(kind, notes.after(text()));
         longer.more.putAll(more);
+        longer.more.putAll(Json.fieldsOf(notes));
         return longer;
     }
 

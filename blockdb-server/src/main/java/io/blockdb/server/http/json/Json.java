@@ -9,10 +9,13 @@ import com.fasterxml.jackson.core.StreamReadFeature;
 import com.fasterxml.jackson.core.util.ByteArrayBuilder;
 import io.blockdb.server.net.ByteProducer;
 import io.blockdb.server.net.InputSanitizer;
+import io.blockdb.service.ReadNotes;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
+import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.regex.Pattern;
 
 /**
@@ -110,6 +113,21 @@ public final class Json {
             json.writeFieldName(field.getKey());
             value(json, field.getValue());
         }
+    }
+
+    /** Writes the notes of a read. */
+    public static void notes(JsonGenerator json, ReadNotes notes) throws IOException {
+        fields(json, fieldsOf(notes));
+    }
+
+    /** Breaks have a field of their own, because released clients fail an empty search that has warnings. */
+    static Map<String, Object> fieldsOf(ReadNotes notes) {
+        if (notes.isEmpty()) {
+            return Map.of();
+        }
+        Map<String, Object> fields = new TreeMap<>(Map.of("breaks", notes.breaks(), "warnings", notes.expiry()));
+        fields.values().remove(List.of());
+        return fields;
     }
 
     private static void value(JsonGenerator json, Object value) throws IOException {

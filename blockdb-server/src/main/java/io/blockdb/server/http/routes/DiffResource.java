@@ -1,6 +1,5 @@
 package io.blockdb.server.http.routes;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.blockdb.base.TableName;
 import io.blockdb.db.ActivityQuery;
 import io.blockdb.db.DiffQuery;
@@ -11,6 +10,7 @@ import io.blockdb.server.http.RequestMemory;
 import io.blockdb.server.http.Route;
 import io.blockdb.server.http.RouteAccess;
 import io.blockdb.server.http.json.DiffJson;
+import io.blockdb.server.http.json.Json;
 import io.blockdb.server.http.json.JsonByteEncoding;
 import io.blockdb.server.http.json.NameValidator;
 import io.blockdb.server.http.json.RecordJson;
@@ -20,6 +20,7 @@ import io.blockdb.service.ActivityResult;
 import io.blockdb.service.DiffCursor;
 import io.blockdb.service.DiffResult;
 import io.blockdb.service.Moment;
+import io.blockdb.service.ReadNotes;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.service.Recording;
 import io.blockdb.service.SearchNotes;
@@ -87,13 +88,14 @@ record DiffResource(LedgerResolver targets, SnapshotRead reading) {
                     tables != null && found.page().rows().isEmpty() ? unknownTable(now, tables.get(0)) : List.of();
             ActivityResult result = new ActivityResult(
                     found.page(), found.names(), found.cursor(), found.notes().with(warnings), found.hidden());
-            List<String> breaks = request.cursor() == null
+            ReadNotes readNotes = request.cursor() == null
                     ? target.store()
-                            .breakWarningsOrFailure(tables == null ? null : tables.get(0), request.from(), request.to())
-                    : List.of();
+                            .notes()
+                            .ofChanges(tables == null ? null : tables.get(0), request.from(), request.to())
+                    : ReadNotes.NONE;
             HttpReplies.large(ctx, json -> {
                 new DiffJson(json, result.names(), HttpArguments.encoding(ctx)).activity(request.query(), result);
-                writeBreaks(json, breaks);
+                Json.notes(json, readNotes);
             });
         });
     }
@@ -164,13 +166,13 @@ record DiffResource(LedgerResolver targets, SnapshotRead reading) {
                             .with(unknownTable(
                                     Task.await(target.store().read(SnapshotRead.current(ctx))), query.table()))
                     : result.notes();
-            List<String> breaks = query.position() == null
-                    ? target.store().breakWarningsOrFailure(query.table(), from, to)
-                    : List.of();
+            ReadNotes readNotes = query.position() == null
+                    ? target.store().notes().ofChanges(query.table(), from, to)
+                    : ReadNotes.NONE;
             HttpReplies.large(ctx, json -> {
                 DiffJson out = new DiffJson(json, result.names(), HttpArguments.encoding(ctx));
                 out.head(query, new DiffResult(result.from(), result.to(), result.page(), result.names(), notes));
-                writeBreaks(json, breaks);
+                Json.notes(json, readNotes);
                 json.writeArrayFieldStart("changes");
                 for (RecordChange change : result.page().changes()) {
                     out.change(change, ledgers.get(target.store().shardOf(query.table(), change.key())));
@@ -179,12 +181,5 @@ record DiffResource(LedgerResolver targets, SnapshotRead reading) {
                 json.writeStringField("cursor", DiffCursor.text(result, query, ledgers));
             });
         });
-    }
-
-    /** They are not among the warnings, with which released clients fail an empty search. */
-    static void writeBreaks(JsonGenerator json, List<String> breaks) throws IOException {
-        if (!breaks.isEmpty()) {
-            RecordJson.field(json, "breaks", breaks);
-        }
     }
 }

@@ -24,6 +24,7 @@ import io.blockdb.service.Consistency;
 import io.blockdb.service.Entry;
 import io.blockdb.service.EntryDetail;
 import io.blockdb.service.Moment;
+import io.blockdb.service.ReadNotes;
 import io.blockdb.service.ReadPoint;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
@@ -63,10 +64,10 @@ record ReadResource(LedgerResolver targets, SnapshotRead reading, ProofService p
         ReadPoint at = SnapshotRead.asked(ctx, target, true).only(table, key);
         reading.at(ctx, target, at, moment -> {
             Entry found = moment.get(table, key, raw ? EntryDetail.PLACE : EntryDetail.AUTHOR);
+            ReadNotes notes = target.store().notes().ofKey(table, at, key, found != null);
             if (found == null) {
-                throw EntryJson.notFound(key).warning(target.store().absenceWarnings(table, at, key));
+                throw EntryJson.notFound(key).with(notes);
             }
-            List<String> breaks = target.store().breakWarningsAt(table, at);
             byte[] value = EntryJson.value(key, found);
             long sequence = found.revision().sequence();
             ctx.header("Cache-Control", "no-cache");
@@ -82,7 +83,7 @@ record ReadResource(LedgerResolver targets, SnapshotRead reading, ProofService p
             } else {
                 HttpReplies.large(ctx, json -> {
                     EntryJson.got(json, found, encoding);
-                    DiffResource.writeBreaks(json, breaks);
+                    Json.notes(json, notes);
                     if (proved) {
                         RequestMemory.of(ctx).awaitTurn();
                         json.writeFieldName("receipt");
@@ -122,8 +123,7 @@ record ReadResource(LedgerResolver targets, SnapshotRead reading, ProofService p
                     }
                     json.writeEndArray();
                     json.writeNumberField("count", count);
-                    DiffResource.writeBreaks(json, target.store().breakWarningsAt(table, at));
-                    MaintenanceResource.writeWarnings(json, target.store().expiryWarnings(table, at, absent));
+                    Json.notes(json, target.store().notes().ofKeys(table, at, absent));
                 }));
     }
 
@@ -144,18 +144,18 @@ record ReadResource(LedgerResolver targets, SnapshotRead reading, ProofService p
             Moment.History page = reverse
                     ? moment.reversedHistory(table, key, first, limit, bytesMax)
                     : moment.history(table, key, first, limit, bytesMax);
-            if (page.revisions().isEmpty()) {
-                throw EntryJson.notFound(key);
-            }
             // This member has just become as current as was asked.
             ReadPoint end =
                     SnapshotRead.asked(ctx, target, true).only(table, key).consistency(Consistency.EVENTUAL, 0);
-            List<String> breaks = from == null ? target.store().breakWarningsOrFailure(table, null, end) : List.of();
+            ReadNotes notes = from == null ? target.store().notes().ofChanges(table, null, end) : ReadNotes.NONE;
+            if (page.revisions().isEmpty()) {
+                throw EntryJson.notFound(key).with(notes);
+            }
             HttpReplies.large(ctx, json -> {
                 EntryJson.key(json, key, encoding);
                 json.writeStringField("table", table.toString());
                 json.writeStringField("ledger_id", ledger);
-                DiffResource.writeBreaks(json, breaks);
+                Json.notes(json, notes);
                 json.writeArrayFieldStart("revisions");
                 for (Entry revision : page.revisions()) {
                     EntryJson.past(json, revision, encoding);

@@ -10,12 +10,15 @@ import io.blockdb.server.http.Route;
 import io.blockdb.server.http.RouteAccess;
 import io.blockdb.server.http.json.EntryJson;
 import io.blockdb.server.http.json.HttpProblem;
+import io.blockdb.server.http.json.Json;
 import io.blockdb.server.http.json.JsonByteEncoding;
 import io.blockdb.server.http.json.NameValidator;
 import io.blockdb.server.http.json.PaginationCursor;
 import io.blockdb.server.proofs.LedgerTarget;
 import io.blockdb.service.Deadline;
 import io.blockdb.service.EntryDetail;
+import io.blockdb.service.ReadNotes;
+import io.blockdb.service.ReadPoint;
 import io.blockdb.service.ScanCursor;
 import io.blockdb.service.StoreScan;
 import io.javalin.http.Context;
@@ -54,14 +57,13 @@ record ScanResource(LedgerResolver targets, SnapshotRead reading) {
         reading.page(ctx, target, page -> {
             StoreScan scan =
                     new StoreScan(table, rest(range, page.position(), reverse), detail, reverse, expired, limit);
-            List<String> breaks = SnapshotRead.breaks(ctx, target, table);
-            List<String> warnings = expired ? List.of() : SnapshotRead.expiryWarnings(ctx, target, table, range);
+            ReadPoint at = expired ? page.asked().sinceExpired(true) : page.asked();
+            ReadNotes notes = target.store().notes().ofRange(table, at, range);
             try (ScanCursor entries = page.moment().scan(scan)) {
                 HttpReplies.large(ctx, json -> {
                     json.writeStringField("table", table.toString());
                     page.writeHead(json);
-                    DiffResource.writeBreaks(json, breaks);
-                    MaintenanceResource.writeWarnings(json, warnings);
+                    Json.notes(json, notes);
                     page.writeCursor(json, counting ? count(json, entries) : list(json, entries, scan, encoding));
                 });
             }

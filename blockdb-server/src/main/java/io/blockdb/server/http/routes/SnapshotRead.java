@@ -2,7 +2,6 @@ package io.blockdb.server.http.routes;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.blockdb.base.TableName;
-import io.blockdb.db.KeyRange;
 import io.blockdb.server.config.LimitSettings;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.http.HttpArguments;
@@ -50,10 +49,11 @@ final class SnapshotRead {
     /**
      * A page of a listing.
      *
+     * @param asked what the first page was asked for. Later pages have the present, so that they repeat no notes
      * @param ledger the id of the first ledger
      * @param position where the page begins; null if it is the first one
      */
-    record Page(Moment moment, String ledger, byte @Nullable [] position, long expiryCode) {
+    record Page(ReadPoint asked, Moment moment, String ledger, byte @Nullable [] position, long expiryCode) {
         /** Writes which state the page shows. */
         void writeHead(JsonGenerator json) throws IOException {
             Cut cut = moment.cut();
@@ -196,18 +196,11 @@ final class SnapshotRead {
                 .read(current(ctx).resumed(cursor.cut(), cursor.expiry()))
                 .exceptionallyCompose(failure -> CompletableFuture.failedFuture(
                         Task.cause(failure) instanceof NoSuchMomentException ? PaginationCursor.bad() : failure));
-        answer(ctx, target, moment, fixed -> read.with(new Page(fixed, ledger, cursor.position(), cursor.expiry())));
-    }
-
-    /** For the first page of a listing at a past time, the breaks up to that time. */
-    static List<String> breaks(Context ctx, LedgerTarget target, TableName table) throws IOException {
-        return cursor(ctx) == null ? target.store().breakWarningsAt(table, asked(ctx, target, false)) : List.of();
-    }
-
-    /** For the same page, the warning that records of a range have expired since. */
-    static List<String> expiryWarnings(Context ctx, LedgerTarget target, TableName table, KeyRange range)
-            throws IOException {
-        return cursor(ctx) == null ? target.store().expiryWarnings(table, asked(ctx, target, false), range) : List.of();
+        answer(
+                ctx,
+                target,
+                moment,
+                fixed -> read.with(new Page(ReadPoint.NOW, fixed, ledger, cursor.position(), cursor.expiry())));
     }
 
     /** Reads the only page of a listing of tables or holds. */
@@ -219,7 +212,12 @@ final class SnapshotRead {
             Context ctx, LedgerTarget target, ReadPoint asked, byte @Nullable [] position, HttpReplies.Reply<Page> read)
             throws IOException {
         String ledger = target.ledger();
-        at(ctx, target, asked, moment -> read.with(new Page(moment, ledger, position, asked.expiryCode())));
+        at(
+                ctx,
+                target,
+                asked,
+                moment -> read.with(new Page(
+                        position == null ? asked : ReadPoint.NOW, moment, ledger, position, asked.expiryCode())));
     }
 
     /** Reads at a moment. */

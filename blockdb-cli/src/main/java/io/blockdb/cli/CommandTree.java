@@ -73,23 +73,7 @@ public final class CommandTree {
 
     /** The commands of the short help, which must fit on a screen of 24 lines. */
     private static final List<String> EVERYDAY = List.of(
-            "demo",
-            "init",
-            "put",
-            "get",
-            "scan",
-            "find",
-            "history",
-            "diff",
-            "log",
-            "table",
-            "import",
-            "receipt",
-            "evidence",
-            "check",
-            "verify",
-            "backup",
-            "restore");
+"demo", "put", "get", "scan", "find", "history", "table", "import", "interactive", "receipt", "evidence", "check", "verify", "stats", "init", "cluster", "backup", "restore");
 
     private static final String OVERVIEW = "overview";
 
@@ -208,11 +192,10 @@ public final class CommandTree {
         for (String name : EVERYDAY) {
             CommandLine command =
                     Objects.requireNonNull(help.commandSpec().subcommands().get(name));
-            text.append("  %-9s %s\n"
+            text.append("  %-11s %s\n"
                     .formatted(name, command.getCommandSpec().usageMessage().description()[0]));
         }
-        return text + "\n'blockdb-cli help COMMAND' explains a command, with examples.\n"
-                + "'blockdb-cli help --all' lists all commands, options and exit codes.\n";
+    return text + "\n'blockdb-cli help COMMAND' explains one. 'blockdb-cli help --all' lists all.\n";
     }
 
     /**

@@ -34,6 +34,9 @@ final class HelpTest {
         assertEquals(help, cli.run("help").done());
         assertTrue(help.lines().count() < 24 && help.lines().allMatch(line -> line.length() < 80), help);
         assertTrue(help.contains("\n  check ") && !help.contains("check-"), help);
+        for (String command : List.of("put", "get", "verify", "stats", "interactive", "cluster")) {
+            assertTrue(help.contains("\n  " + command + " "), help);
+        }
         String all = cli.run("help", "--all").done();
         assertTrue(all.contains("  interactive        Type one command after the other, or pipe them in.\n"), all);
         assertTrue(all.contains("--wal-sync-interval MS"), all);

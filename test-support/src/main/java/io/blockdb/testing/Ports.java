@@ -57,4 +57,19 @@ public final class Ports {
             return false;
         }
     }
+
+    /** Reserves some ports for members that differ only in their last digit, and returns the first, which ends in 0. */
+    public static int reserveRow(int count) throws IOException {
+        for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
+            int first = ThreadLocalRandom.current().nextInt(FIRST, END) / 10 * 10;
+            int next = first;
+            while (next < first + count && tryReserve(next) && tryReserve(next + MEMBER_DISTANCE)) {
+                next++;
+            }
+            if (next == first + count) {
+                return first;
+            }
+        }
+        throw new BindException("no " + count + " ports in a row were free in " + ATTEMPTS + " attempts");
+    }
 }

@@ -219,6 +219,25 @@ test("the lists and a record's page warn of a break", async (t) => {
   }
 });
 
+test("a table at a past time shows the breaks up to that time, and logs none", async (t) => {
+  const server = await single;
+  await server.admin.put("a", "v", { table: "interrupted" });
+  const at = new Date().toISOString();
+  const page = await tab(t, server, server.token);
+  /** @type {string[]} */
+  const logged = [];
+  page.on("console", (said) => logged.push(said.text()));
+  await page.route(/\/api\/v1\/breaks\?/, (route) => {
+    const to = new URL(route.request().url()).searchParams.get("to") ?? "";
+    return route.fulfill({ json: { success: true, breaks: [`A break before ${Date.parse(to)}.`] } });
+  });
+  await visit(page, `table?table=interrupted&at=${at}`);
+  assert.deepEqual(await page.locator(".notice.warn").allInnerTexts(), [`A break before ${Date.parse(at)}.`]);
+  await visit(page, "table?table=interrupted");
+  assert.deepEqual(await page.locator(".notice.warn").allInnerTexts(), []);
+  assert.doesNotMatch(logged.join(), /A break/);
+});
+
 test("a preset fills in the days of the reader's calendar", async (t) => {
   const server = await single;
   const page = await tab(t, server, server.token, { timezoneId: "Asia/Tokyo" });

@@ -4,7 +4,7 @@ import { messageOf } from "./errors.js";
 import { evidenceCall, fetchEvidence } from "./evidence.js";
 import { Http } from "./http.js";
 import { checked, defaultPutOptions } from "./options.js";
-import { pageable } from "./paging.js";
+import { Paging, pageable } from "./paging.js";
 import { ProvedReads } from "./proved.js";
 import { Reads } from "./reads.js";
 import { Prover } from "./receipts.js";
@@ -12,6 +12,7 @@ import { transact } from "./transaction.js";
 import { Trust } from "./trust.js";
 import { verifiedDiff } from "./verified-diff.js";
 import { parsePolicy } from "./verifier/witnesses.js";
+import { reporters } from "./warnings.js";
 import { watch } from "./watch.js";
 import { Writes } from "./writes.js";
 
@@ -36,6 +37,7 @@ export class BlockDb {
   #reads;
   #writes;
   #proved;
+  #reporter;
 
   /**
    * @param {string | readonly string[]} address such as "http://localhost:8080"
@@ -52,6 +54,7 @@ export class BlockDb {
         ? new Trust(this.#http, options)
         : undefined;
     this.#proved = trust && options.proved ? new ProvedReads(trust, options.fastGet) : undefined;
+    this.#reporter = reporters(options.onWarning);
     this.#reads = new Reads(this.#http, trust, !this.#proved);
     this.#writes = new Writes(this.#http, trust, this.#proved);
   }
@@ -235,7 +238,7 @@ export class BlockDb {
    */
   async get(key, options = {}) {
     checked("get", options);
-    return this.#readsFor(options).get(key, options);
+    return this.#readsFor(options).get(key, options, new Paging(this.#reporter(options.table)));
   }
 
   /**
@@ -246,7 +249,7 @@ export class BlockDb {
    */
   scan(options = {}) {
     checked("scan", options);
-    return pageable((paging) => this.#readsFor(options).scan(options, paging));
+    return pageable(this.#reporter(options.table), (paging) => this.#readsFor(options).scan(options, paging));
   }
 
   /**
@@ -257,7 +260,7 @@ export class BlockDb {
    */
   find(options) {
     checked("find", options);
-    return pageable((paging) => this.#reads.find(options, paging));
+    return pageable(this.#reporter(options.table), (paging) => this.#reads.find(options, paging));
   }
 
   /**
@@ -268,7 +271,7 @@ export class BlockDb {
    */
   groups(options) {
     checked("groups", options);
-    return this.#reads.groups(options);
+    return this.#reads.groups(options, new Paging(this.#reporter(options.table)));
   }
 
   /**
@@ -279,7 +282,7 @@ export class BlockDb {
    */
   diff(options = {}) {
     checked("diff", options);
-    return pageable((paging) => {
+    return pageable(this.#reporter(options.table), (paging) => {
       if (!this.#reads.verifies(options)) {
         return plainDiff(this.#http, options, paging);
       }
@@ -299,7 +302,7 @@ export class BlockDb {
     if (this.#reads.verifies(options)) {
       throw new TypeError("no receipt proves a list of activity: pass verify: false to take the server's word");
     }
-    return pageable((paging) => activity(this.#http, options, paging));
+    return pageable(this.#reporter(options.table ?? null), (paging) => activity(this.#http, options, paging));
   }
 
   /**
@@ -313,7 +316,7 @@ export class BlockDb {
     if (this.#reads.verifies(options)) {
       throw new TypeError("no receipt proves a count or a sum: pass verify: false to take the server's word");
     }
-    return diffTotals(this.#http, options);
+    return diffTotals(this.#http, options, new Paging(this.#reporter(options.table)));
   }
 
   /**
@@ -325,7 +328,7 @@ export class BlockDb {
    */
   history(key, options = {}) {
     checked("history", options);
-    return pageable((paging) => this.#readsFor(options).history(key, options, paging));
+    return pageable(this.#reporter(options.table), (paging) => this.#readsFor(options).history(key, options, paging));
   }
 
   /**

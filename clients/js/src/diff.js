@@ -3,8 +3,9 @@
 import { fieldChanges } from "./differences.js";
 import { readEntry } from "./entry.js";
 import { formatDecimal, parseDecimal, plus } from "./find/values.js";
-import { Paging } from "./paging.js";
-import { notesIn, pages, rangeOf, reportGaps, textOf } from "./reads.js";
+import { textOf } from "./moment.js";
+import { notesIn, Paging } from "./paging.js";
+import { pages, rangeOf, reportGaps } from "./reads.js";
 import { KINDS } from "./verifier/question.js";
 
 /**
@@ -123,9 +124,10 @@ export function readChange(row, table = "default") {
 /**
  * @param {Http} http
  * @param {DiffOptions & {sum?: string}} options
+ * @param {Paging} paging
  * @returns {Promise<DiffTotals>}
  */
-export async function diffTotals(http, options) {
+export async function diffTotals(http, options, paging) {
   /** @type {DiffTotals} */
   const all = { added: 0, changed: 0, deleted: 0, expired: 0, erased: 0, sums: [], currencies: [] };
   const decimal = /^-?\d+(\.\d+)?$/;
@@ -140,7 +142,6 @@ export async function diffTotals(http, options) {
     const currencies = [...new Set([...all.currencies, ...totals.texts("currencies")])].sort();
     return [{ ...Object.fromEntries(KINDS.map((kind) => [kind, all[kind] + totals.count(kind)])), sums, currencies }];
   };
-  const paging = new Paging();
   for await (const soFar of diffPages(http, options, read, { count: true, sum: options.sum }, paging)) {
     Object.assign(all, soFar);
   }

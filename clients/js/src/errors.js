@@ -44,6 +44,10 @@ export class RefusedError extends BlockDbError {
   currentSequence;
   /** The names of the sheets, if the import of a workbook was refused. @readonly */
   sheets;
+  /** If a key is absent from a past state: that its record has expired since. @readonly */
+  warnings;
+  /** If a historical read finds no such key: the breaks in which it may have been lost. @readonly */
+  breaks;
   /** How many milliseconds the server asks to wait. @readonly */
   retryAfter;
   /** Whether the answer is not BlockDB's, such as the error page of a proxy. @readonly */
@@ -57,6 +61,8 @@ export class RefusedError extends BlockDbError {
     this.operations = problem.operations ?? [];
     this.currentSequence = problem.currentSequence;
     this.sheets = problem.sheets;
+    this.warnings = problem.warnings ?? [];
+    this.breaks = problem.breaks ?? [];
     this.retryAfter = problem.retryAfter;
     this.foreign = problem.foreign ?? false;
   }

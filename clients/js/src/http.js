@@ -7,6 +7,7 @@ import {
   RefusedError,
   UnreachableError,
 } from "./errors.js";
+import { notesIn } from "./paging.js";
 import { Servers } from "./servers.js";
 
 /** @import { Call, HttpOptions, Query } from "./types.js" */
@@ -74,6 +75,7 @@ export function refusalOf(status, text, retryAfter) {
       operations: /** @type {unknown[]} */ (operations).map(Number),
       currentSequence: fields.countIfAny("current_sequence"),
       sheets: Array.isArray(fields.all.sheets) ? fields.all.sheets.map(String) : undefined,
+      ...notesIn(fields),
       retrySafe: retry_safe !== false,
       retryAfter: wait,
     });

@@ -28,6 +28,9 @@ const SHARD_SLACK = 2_000_000n;
 
 const UPGRADE = "this server cannot name the transactions that end after a cut: upgrade the server";
 
+/** @param {At} [at] */
+export const textOf = (at) => (at instanceof Date ? at.toISOString() : at);
+
 /**
  * A date is its end in UTC, and today's date is the present.
  *

@@ -60,6 +60,7 @@ const CALLS = {
     ...{ keys: ofType("a string or an array", "string", "object"), threshold: whole(1), checkpoints: object },
     proved: flag,
     fastGet: flag,
+    onWarning: callback,
   },
   put: { ...batch, ...put },
   delete: { ...batch, ...deletion },

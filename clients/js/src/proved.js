@@ -1,13 +1,14 @@
 import { compare, toBase64, toKey } from "./codec.js";
-import { BlockDbError, isMissingRoute, UnprovedError } from "./errors.js";
+import { UnprovedError } from "./errors.js";
 import { keyRoute } from "./http.js";
 import { caughtUp, proving } from "./ledger.js";
 import { expiryTime, parseAt, proveMoment } from "./moment.js";
-import { notesIn, presentOf, rangeOf, textOf } from "./reads.js";
+import { presentOf, rangeOf } from "./reads.js";
 import { factsOf, Prover } from "./receipts.js";
 import { TailedGet } from "./tails.js";
-import { checkPage, checkState, isAbout, isAboutOneKey, isPresent, parsePage, positionsOf } from "./verifier/state.js";
+import { checkPage, checkState, isAbout, isAboutOneKey, parsePage, positionsOf } from "./verifier/state.js";
 import { parseTailed } from "./verifier/tail.js";
+import { beginCheckedState, fetchBreaks, isShown } from "./warnings.js";
 
 /**
  * @import { Entry } from "./entry.js"
@@ -18,7 +19,7 @@ import { parseTailed } from "./verifier/tail.js";
  * @import { ProvedPage, Question } from "./verifier/state.js"
  * @import { ProvedTail } from "./verifier/tail.js"
  * @typedef {Parameters<Prover["complete"]>[0]} Revision
- * @typedef {Pick<Question, "kind" | "key" | "end"> & HistoryOptions & {tails?: Map<string, ProvedTail>}} Asked
+ * @typedef {Pick<Question, "kind" | "key" | "end"> & HistoryOptions & {tails?: Map<string, ProvedTail>, paging?: Paging}} Asked
  */
 
 /**
@@ -90,12 +91,13 @@ export class ProvedReads {
   /**
    * @param {Bytes} key
    * @param {AgedGetOptions} options
+   * @param {Paging} paging
    * @returns {Promise<Entry | undefined>}
    */
-  async get(key, options) {
+  async get(key, options, paging) {
     const prover = new Prover(this.#trust, options);
     /** @type {Asked} */
-    const asked = { ...options, kind: "key", key: toKey(key), tails: this.#tails };
+    const asked = { ...options, kind: "key", key: toKey(key), tails: this.#tails, paging };
     const { maxAge } = options;
     /** @type {Revision | undefined} */
     let newest;
@@ -105,7 +107,9 @@ export class ProvedReads {
       newest = revision;
     }
     const time = expiryTime(options);
-    return newest && isPresent(newest, time) ? presentOf(await prover.complete(newest), time) : undefined;
+    return newest && isShown(newest, time, options, paging)
+      ? presentOf(await prover.complete(newest), time)
+      : undefined;
   }
 
   /**
@@ -144,7 +148,7 @@ export class ProvedReads {
    */
   async *history(key, options, paging) {
     paging?.requireWhole("a proved history");
-    paging?.note({ breaks: await this.#breaks(toKey(key), options) });
+    paging?.note({ breaks: await fetchBreaks(this.#trust.http, options, toKey(key)) });
     const held = [];
     const prover = new Prover(this.#trust, options);
     for await (const revision of this.#revisions(prover, { ...options, kind: "history", key: toKey(key) })) {
@@ -159,37 +163,19 @@ export class ProvedReads {
   }
 
   /**
-   * A proof has no breaks, so they need a request. Its failure becomes a warning, and does not cost the history.
-   *
-   * @param {Uint8Array} key
-   * @param {HistoryOptions} options
-   */
-  async #breaks(key, { table = "default", at, signal }) {
-    const query = { table, encoding: "base64", key: toBase64(key), to: textOf(at) };
-    try {
-      return (await this.#trust.http.json({ path: "breaks", query, signal }, notesIn)).breaks;
-    } catch (error) {
-      if (!(error instanceof BlockDbError)) {
-        throw error;
-      }
-      return isMissingRoute(error) ? [] : [`Changes may be missing: the breaks cannot be read (${error.message}).`];
-    }
-  }
-
-  /**
    * @param {ScanOptions} options
-   * @param {Paging} [paging]
+   * @param {Paging} paging
    * @returns {AsyncGenerator<Entry, void>}
    */
   async *scan(options, paging) {
-    paging?.requireWhole("a proved list");
+    paging.requireWhole("a proved list");
     if (options.reverse) {
       throw new TypeError("a proved list cannot be reversed: reverse it yourself, or pass verify: false");
     }
     const prover = new Prover(this.#trust, options);
     const time = expiryTime(options);
-    for await (const revision of this.newest(prover, options)) {
-      if (isPresent(revision, time)) {
+    for await (const revision of this.newest(prover, options, paging)) {
+      if (isShown(revision, time, options, paging)) {
         yield await prover.complete(revision);
       }
     }
@@ -200,11 +186,12 @@ export class ProvedReads {
    *
    * @param {Prover} prover
    * @param {ScanOptions} options
+   * @param {Paging} [paging]
    * @returns {AsyncGenerator<Revision, void>}
    */
-  async *newest(prover, options) {
+  async *newest(prover, options, paging) {
     const { fits } = rangeOf(options);
-    for await (const revision of this.#revisions(prover, { ...options, ...listOf(options) })) {
+    for await (const revision of this.#revisions(prover, { ...options, ...listOf(options), paging })) {
       if (fits(revision)) {
         yield revision;
       }
@@ -281,6 +268,9 @@ export class ProvedReads {
   async *#revisions(prover, asked) {
     const { table = "default", kind } = asked;
     const { shards, late } = await this.#answer(prover, asked);
+    if (asked.paging) {
+      await beginCheckedState(asked.paging, this.#trust.http, asked, isAboutOneKey(asked) ? asked.key : undefined);
+    }
     const added = late.map(({ revision }) => revision).sort((one, other) => one.sequence - other.sequence);
     const newest = new Map(kind === "history" ? [] : added.map((revision) => [toBase64(revision.key), revision]));
     const lists = [

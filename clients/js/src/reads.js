@@ -1,14 +1,15 @@
 import { compare, Fields, toBase64, toBytes, toKey } from "./codec.js";
 import { Entry, readEntry, readFound } from "./entry.js";
-import { absentIf, MalformedAnswerError, missingValue, RefusedError, UnprovedError } from "./errors.js";
+import { MalformedAnswerError, missingValue, RefusedError, UnprovedError } from "./errors.js";
 import { Matcher, Row } from "./find/matcher.js";
 import { keyRoute } from "./http.js";
-import { expiryTime, parseAt, proveMoment } from "./moment.js";
-import { Paging } from "./paging.js";
+import { expiryTime, parseAt, proveMoment, textOf } from "./moment.js";
+import { notesIn, Paging } from "./paging.js";
 import { Prover } from "./receipts.js";
 import { asksToVerify } from "./verdict.js";
 import { equal } from "./verifier/bytes.js";
 import { isPresent } from "./verifier/state.js";
+import { beginCheckedState, isShown, notedAbsence } from "./warnings.js";
 
 /**
  * @import { Http } from "./http.js"
@@ -26,9 +27,6 @@ import { isPresent } from "./verifier/state.js";
 
 /** How many receipts of a list are fetched at the same time. */
 const PROOFS_AT_ONCE = 8;
-
-/** @param {At} [at] */
-export const textOf = (at) => (at instanceof Date ? at.toISOString() : at);
 
 /**
  * A text for a condition of `find`. Put input from users into a condition only with this.
@@ -71,12 +69,6 @@ export function rangeOf(range, reverse = false) {
   return { bounds: { prefix, from, to }, fits };
 }
 
-/** @param {Fields} page Returns why its list may lack something. */
-export function notesIn(page) {
-  const [warnings, breaks] = ["warnings", "breaks"].map((name) => (page.has(name) ? page.texts(name) : []));
-  return { warnings, breaks };
-}
-
 /**
  * @param {Fields} page
  * @param {string} name
@@ -107,7 +99,7 @@ export async function* pages(fetchPage, paging = new Paging()) {
     if (cursor !== undefined && cursor === page?.cursor) {
       throw new MalformedAnswerError("the listing makes no progress: the server returned the same cursor again");
     }
-    paging.note(page ?? {});
+    paging.noteAnswer(page ?? {});
     yield page?.items ?? [];
     cursor = page?.cursor;
   } while (cursor !== undefined && !paging.onePage);
@@ -234,37 +226,44 @@ export class Reads {
   /**
    * @param {Bytes} given
    * @param {GetOptions} options
+   * @param {Paging} paging
    * @returns {Promise<Entry | undefined>}
    */
-  async get(given, options) {
+  async get(given, options, paging) {
     const { table = "default", at, signal } = options;
     const key = toKey(given);
     const prover = this.prover(options);
     if (!prover) {
-      const found = await this.#claimed(table, key, options);
+      const found = await this.#claimed(table, key, options, paging);
       await this.#trust?.checkRelated(found?.ledgerId, signal);
       return found;
     }
     const asked = parseAt(at);
     const ledger = await prover.ledgerOf({ table, key });
     const moment = await proveMoment(prover, table, asked, [ledger]);
-    const entry = await (moment.at ? this.#getAt(prover, table, key, moment, options) : prover.entry({ table, key }));
+    await beginCheckedState(paging, this.#http, options, key);
+    const entry = await (moment.at
+      ? this.#getAt(prover, table, key, moment, options, paging)
+      : prover.entry({ table, key }));
     await prover.checkSilent([ledger]);
     prover.verdict.unproved.add(entry ? "newest" : "absent");
-    return presentOf(entry, expiryTime(options));
+    const time = expiryTime(options);
+    return entry && isShown(entry, time, options, paging) ? presentOf(entry, time) : undefined;
   }
 
   /**
    * @param {string} table
    * @param {Uint8Array} key
    * @param {GetOptions} options
+   * @param {Paging} paging
    */
-  #claimed(table, key, { at, sinceExpired, signal }) {
+  #claimed(table, key, { at, sinceExpired, signal }, paging) {
     return this.#http
-      .json({ ...keyRoute("get", table, key, { at: textOf(at), since_expired: sinceExpired }), signal }, (fields) =>
-        readFound(fields, { table, key }),
-      )
-      .catch(absentIf("NotFound"));
+      .json({ ...keyRoute("get", table, key, { at: textOf(at), since_expired: sinceExpired }), signal }, (fields) => {
+        paging.noteAnswer(notesIn(fields));
+        return readFound(fields, { table, key });
+      })
+      .catch(notedAbsence(paging));
   }
 
   /**
@@ -273,10 +272,11 @@ export class Reads {
    * @param {Uint8Array} key
    * @param {Moment} moment
    * @param {GetOptions} options
+   * @param {Paging} paging
    */
-  async #getAt(prover, table, key, moment, options) {
+  async #getAt(prover, table, key, moment, options, paging) {
     const asked = { ...options, at: datedAt(moment, options) };
-    const claimed = await this.#claimed(table, key, asked).catch(async (error) => {
+    const claimed = await this.#claimed(table, key, asked, paging).catch(async (error) => {
       if (!(error instanceof RefusedError && error.code === "Erased")) {
         throw error;
       }
@@ -301,7 +301,7 @@ export class Reads {
 
   /**
    * @param {ScanOptions} options
-   * @param {Paging} [paging]
+   * @param {Paging} paging
    * @returns {AsyncGenerator<Entry, void>}
    */
   scan(options, paging) {
@@ -311,7 +311,7 @@ export class Reads {
 
   /**
    * @param {FindOptions} options
-   * @param {Paging} [paging]
+   * @param {Paging} paging
    * @returns {AsyncGenerator<Entry, void>}
    */
   find(options, paging) {
@@ -326,7 +326,7 @@ export class Reads {
    * @param {Query} query
    * @param {FindOptions} options
    * @param {Fits} fits
-   * @param {Paging} [paging]
+   * @param {Paging} paging
    * @returns {AsyncGenerator<Entry, void>}
    */
   async *#entries(prover, path, query, options, fits, paging) {
@@ -339,7 +339,7 @@ export class Reads {
         return readPage(page, "entries", { table });
       });
       // A server of 0.3.0 follows the cursor of another scan out of the range. Asking again would not help.
-      if (path === "scan" && paging?.start && !read.items.every((entry) => fits(entry))) {
+      if (path === "scan" && paging.start && !read.items.every((entry) => fits(entry))) {
         throw new MalformedAnswerError("the page has a key outside the range; the cursor may belong to another scan");
       }
       return read;
@@ -350,6 +350,7 @@ export class Reads {
     const asked = parseAt(options.at);
     const ledgers = await prover.trust.ledgers(signal);
     const moment = await proveMoment(prover, table, asked, ledgers);
+    await beginCheckedState(paging, this.#http, options);
     prover.verdict.unproved.add("newest").add("complete");
     /** @type {Fits} */
     const belongs = async (entry, previous) =>
@@ -360,7 +361,7 @@ export class Reads {
       belongs,
       paging,
     )) {
-      if (isPresent(entry, expiryTime(options))) {
+      if (isShown(entry, expiryTime(options), options, paging)) {
         yield entry;
       }
     }
@@ -396,7 +397,7 @@ export class Reads {
           .json({ ...keyRoute("history", table, key, { limit, cursor, reverse, ledger: named }), signal }, (page) =>
             readPage(page, "revisions", { table, key }),
           )
-          .catch(cursor === undefined ? absentIf("NotFound") : undefined),
+          .catch(cursor === undefined ? notedAbsence(paging) : undefined),
       prover && ((claimed) => prover.confirm(new Entry({ ...claimed, ledgerId: named }))),
       (entry, previous) => !previous || (entry.sequence - previous.sequence) * (reverse ? -1 : 1) > 0,
       paging,
@@ -421,9 +422,10 @@ export class Reads {
 
   /**
    * @param {GroupOptions} options
+   * @param {Paging} paging
    * @returns {AsyncGenerator<Group, void>}
    */
-  async *groups(options) {
+  async *groups(options, paging) {
     const { where, groupBy, sum, min, max, scanLimit } = options;
     if (this.verifies(options)) {
       throw new TypeError("no receipt proves a group or a sum: pass verify: false to take the server's word");
@@ -443,9 +445,12 @@ export class Reads {
           ? { mixedCurrencies: /** @type {Record<string, string[]>} */ (new Fields(group.all.mixed_currencies).all) }
           : {}),
       }));
-      return { items, cursor: page.textIfAny("cursor") };
+      return { items, cursor: page.textIfAny("cursor"), ...notesIn(page) };
     };
-    for await (const groups of pages((cursor) => this.#http.send(pageCall("find", query, options, cursor), read))) {
+    for await (const groups of pages(
+      (cursor) => this.#http.send(pageCall("find", query, options, cursor), read),
+      paging,
+    )) {
       yield* groups;
     }
   }

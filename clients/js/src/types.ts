@@ -14,6 +14,11 @@ export interface Options extends HttpOptions, TrustOptions {
    * receipt, or a page about an earlier state. So it does not show others that the entry is the newest.
    */
   fastGet?: boolean;
+  /**
+   * Gets a sentence whenever a historical read may lack something: records that have expired since, or changes in a break. What
+   * it throws is only logged. By default, `console.warn` gets each sentence once.
+   */
+  onWarning?: (warning: string) => void;
 }
 
 export interface HttpOptions {
@@ -291,7 +296,7 @@ export interface Page<T> {
   cursor?: string;
 }
 
-/** What the server says about an unverified list, once a page is fetched. */
+/** What is known about a list, once a page is fetched. */
 export interface SearchNotes {
   searched: string;
   /** What it could not search, or has left out. Show them, because the list may lack entries. */
@@ -535,6 +540,8 @@ export interface Problem {
   operations?: number[];
   currentSequence?: number;
   sheets?: string[];
+  warnings?: string[];
+  breaks?: string[];
   retryAfter?: number;
   foreign?: boolean;
 }

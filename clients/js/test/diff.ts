@@ -177,6 +177,26 @@ describe("diff", { timeout: 240_000, concurrency: true }, () => {
     }
   });
 
+  test("a warning is logged once, and a listener that throws does not cost the answer", async (context) => {
+    const { url, keys, db } = await single;
+    const table = "logged";
+    await db.put("a", "v", { table });
+    const past = { table, at: new Date(Date.now() + 1) };
+    const warn = context.mock.method(console, "warn", () => {});
+    const error = context.mock.method(console, "error", () => {});
+    const logged = () =>
+      warn.mock.calls.map((call) => String(call.arguments[0])).filter((text) => text.includes(table));
+    const front = await Front.start(context, url);
+    front.alter("/breaks", (body) => JSON.stringify({ ...JSON.parse(body), breaks: ["A break."] }));
+    const client = new BlockDb(front.url, { keys });
+    await client.get("a", { table });
+    assert.deepEqual(logged(), []);
+    await client.get("a", past);
+    assert.deepEqual((await client.scan(past).page()).breaks, ["A break."]);
+    assert.ok(await new BlockDb(front.url, { keys, onWarning: assert.fail }).get("a", past));
+    assert.deepEqual([logged(), error.mock.callCount()], [["Table logged: A break."], 1]);
+  });
+
   test("a proved table gets no tick from a server that refuses version 4", async (context) => {
     const { url, keys, db } = await single;
     const table = "older";

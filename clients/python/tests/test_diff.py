@@ -1,6 +1,7 @@
 """The changes between two moments, and past states with what has expired since."""
 
 import json
+import logging
 from dataclasses import replace
 from datetime import date, timedelta
 from decimal import Decimal
@@ -132,3 +133,19 @@ def test_verified_lists_pass_on_breaks(proxy: Proxy, keys: str, db: blockdb.Clie
         history = proved.history("a", table=name)
         assert len(list(history)) == 1
         assert "cannot be read" in history.breaks[0]
+
+
+def test_a_warning_is_logged_once(
+    proxy: Proxy, keys: str, proxied: blockdb.Client, table: str, caplog: pytest.LogCaptureFixture
+) -> None:
+    at = proxied.put("a", "v", table=table).timestamp
+    proxy.rules["/breaks"] = lambda _: Reply(body=b'{"success": true, "breaks": ["A break."]}')
+    assert proxied.get("a", table=table)
+    assert not caplog.records
+    assert proxied.get("a", table=table, at=at)
+    assert proxied.scan(table=table, at=at).page().breaks == ("A break.",)
+    assert caplog.record_tuples == [("blockdb", logging.WARNING, f"Table {table}: A break.")]
+
+    with blockdb.Client(proxy.url, keys=keys, on_warning=int) as failing:
+        assert failing.get("a", table=table, at=at)
+    assert "on_warning failed" in caplog.text

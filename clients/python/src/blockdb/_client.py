@@ -40,6 +40,7 @@ from ._transport import Transport
 from ._trust import Trust
 from ._verified_diff import VerifiedDiff
 from ._verifier import Checkpoint
+from ._warnings import ReadWarnings, note_breaks
 from ._watch import Watch
 from ._wire import encoded
 from ._writer import Writer
@@ -73,6 +74,8 @@ class Client(Administration):
         timeout: The seconds that one attempt may take, from sending to the end of the answer.
         connect_timeout: The seconds that opening a connection may take.
         retry_for: For how many seconds after the start of a request another attempt may start.
+        on_warning: Gets a sentence whenever a historical read may lack something: records that have expired since, or
+            changes in a break. What it raises is only logged. By default, the logger `blockdb` gets each sentence once.
     """
 
     def __init__(
@@ -90,6 +93,7 @@ class Client(Administration):
         timeout: float = 15,
         connect_timeout: float = 5,
         retry_for: float = 60,
+        on_warning: Callable[[str], object] | None = None,
     ) -> None:
         servers = [Server(url) for url in ([urls] if isinstance(urls, str) else urls)]
         if not servers:
@@ -116,7 +120,7 @@ class Client(Administration):
         store = MemoryStore() if checkpoint_file is None else FileStore(checkpoint_file)
         self._trust = None if keys is None else Trust(self._transport, read_signers(keys), threshold, store)
         self._proved = ProvedReads(self._required_trust(), fast_get) if proved else None
-        self._plain = PlainReads(self._transport)
+        self._warnings = ReadWarnings(on_warning)
         self._writer = Writer(self._transport, self._trust, self._proved)
 
     def __enter__(self) -> "Client":
@@ -264,14 +268,15 @@ class Client(Administration):
         if max_age is not None and (at is not None or max_age < timedelta(0)):
             raise ValueError(f"max_age must not be negative, and excludes at: found {max_age=} and {at=}")
         raw, asked, prover = to_bytes(key), Asked.of(at, since_expired), self._prover(verify, verdict)
+        paging = self._paging(table)
         if prover:
             with only_proved_erasures():
                 if self._proved and max_age:
                     return self._proved.get_within(prover, table, raw, asked, max_age)
                 if self._proved:
-                    return self._proved.get(prover, table, raw, asked)
-                return VerifiedRead(prover, table, asked).get(raw)
-        entry = self._plain.get(table, raw, asked.query)
+                    return self._proved.get(prover, table, raw, asked, paging=paging)
+                return VerifiedRead(prover, table, asked, paging).get(raw)
+        entry = self._pages(paging).get(table, raw, asked.query)
         if entry and self._trust:
             self._trust.check_related(entry.ledger_id)
         return entry
@@ -305,12 +310,12 @@ class Client(Administration):
                 if reverse:
                     raise unprovable("a reversed list", "reverse the result, or pass verify=False")
                 paging.require_whole("a proved list")
-                return self._proved.scan(prover, wanted, asked, page_size)
+                return self._proved.scan(prover, wanted, asked, page_size, paging=paging)
             if prover:
-                return VerifiedRead(prover, table, asked, paging=paging).scan(wanted, reverse, page_size)
+                return VerifiedRead(prover, table, asked, paging).scan(wanted, reverse, page_size)
             return self._pages(paging).select("scan", wanted, asked.query, {"reverse": reverse, "limit": page_size})
 
-        return Listing(read)
+        return Listing(read, self._warnings.of(table))
 
     def find(
         self,
@@ -335,9 +340,13 @@ class Client(Administration):
         query: dict[str, object] = {"where": where, "order": order, "scan_limit": scan_limit, "limit": page_size}
         if prover and self._proved:
             raise unprovable("find", "scan a prefix, or pass verify=False")
-        if prover:
-            return Listing(lambda paging: VerifiedRead(prover, table, asked, on_gaps, paging).find(query))
-        return Listing(lambda paging: self._pages(paging, on_gaps).select("find", Range(table), asked.query, query))
+
+        def read(paging: Paging) -> Iterator[Entry]:
+            if prover:
+                return VerifiedRead(prover, table, asked, paging, on_gaps).find(query)
+            return self._pages(paging, on_gaps).select("find", Range(table), asked.query, query)
+
+        return Listing(read, self._warnings.of(table))
 
     def groups(
         self,
@@ -363,7 +372,8 @@ class Client(Administration):
         if not any(totals.values()):
             raise ValueError("groups needs group_by, sum, min or max")
         query = {"table": table, "where": where, **totals, "scan_limit": scan_limit, "limit": page_size}
-        return self._plain.pages("find", dict(query), Asked.of(at, since_expired).query, read_groups)
+        plain = self._pages(self._paging(table))
+        return plain.pages("find", dict(query), Asked.of(at, since_expired).query, read_groups)
 
     def count(
         self,
@@ -390,9 +400,8 @@ class Client(Administration):
         elif scan_limit is not None:
             raise ValueError("scan_limit bounds a search: pass conditions, or leave it out")
         route, moment = "scan" if where is None else "find", Asked.of(at, since_expired).query
-        return sum(
-            PlainReads(self._transport, on_gaps).pages(route, query, moment, lambda page: [page.required("count", int)])
-        )
+        plain = self._pages(self._paging(table), on_gaps)
+        return sum(plain.pages(route, query, moment, lambda page: [page.required("count", int)]))
 
     def history(
         self,
@@ -417,14 +426,14 @@ class Client(Administration):
         def read(paging: Paging) -> Iterator[Entry]:
             if prover and self._proved:
                 paging.require_whole("a proved history")
-                paging.breaks = self._plain.breaks(table, raw, asked)
+                note_breaks(paging, self._transport, table, raw, asked)
                 revisions = self._proved.history(prover, table, raw, asked, page_size)
                 return reversed(list(revisions)) if reverse else revisions
             if prover:
-                return VerifiedRead(prover, table, asked, paging=paging).history(raw, page_size, reverse)
+                return VerifiedRead(prover, table, asked, paging).history(raw, page_size, reverse)
             return self._pages(paging).history(table, raw, page_size, reverse)
 
-        return Listing(read)
+        return Listing(read, self._warnings.of(table))
 
     def activity(
         self,
@@ -451,7 +460,10 @@ class Client(Administration):
         query = DiffQuery.of(Range(DEFAULT), since, until, kinds, author, where, changed_field, page_size).filters()
         query |= {"table": table, "encoding": "base64", "scope": None if scope == "records" else scope}
         query |= {"reference": reference or None, "key_contains": key_contains or None}
-        return Listing(lambda paging: self._pages(paging, on_gaps).pages("activity", query, {}, read_activity))
+        return Listing(
+            lambda paging: self._pages(paging, on_gaps).pages("activity", query, {}, read_activity),
+            self._warnings.of(table),
+        )
 
     def diff(
         self,
@@ -490,7 +502,7 @@ class Client(Administration):
             self._proved.locate_transactions()
             return VerifiedDiff(prover, query, paging, proved=True).complete(self._proved)
 
-        return Listing(read)
+        return Listing(read, self._warnings.of(table))
 
     def diff_totals(
         self,
@@ -510,7 +522,7 @@ class Client(Administration):
         """Counts the records of `diff`, and adds up fields before and after. With keys it needs `verify=False`."""
         self._check_may_believe("a count or a sum", verify)
         query = DiffQuery.of(Range.of(table, prefix), since, until, kinds, author, where, changed_field, None)
-        return query.totals(PlainReads(self._transport, on_gaps), sum)
+        return query.totals(self._pages(self._paging(table), on_gaps), sum)
 
     def watch(
         self,
@@ -562,6 +574,9 @@ class Client(Administration):
     def checkpoints(self) -> list[Checkpoint]:
         """Fetches, checks and remembers the newest checkpoint of each ledger, in the order of the shards."""
         return [ledger.newest() for ledger in self._required_trust().ledgers()]
+
+    def _paging(self, table: str) -> Paging:
+        return Paging(report=self._warnings.of(table))
 
     def _pages(self, paging: Paging, on_gaps: OnGaps | None = None) -> PlainReads:
         return PlainReads(self._transport, on_gaps, paging=paging)

@@ -1,6 +1,6 @@
 """Reads scans, searches and histories page by page."""
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 from typing import Generic, TypeVar
 
@@ -37,6 +37,18 @@ class Paging:
     searched: str = ""
     warnings: tuple[str, ...] = ()
     breaks: tuple[str, ...] = ()
+    report: Callable[[str], None] | None = None
+    """Gets each new sentence. None for a read that the client makes for itself."""
+    expiry_warning: str | None = None
+    """Replaces the server's sentence about expired records."""
+
+    def note(self, warnings: Iterable[str] = (), breaks: Iterable[str] = ()) -> None:
+        known = {*self.warnings, *self.breaks}
+        self.warnings = tuple(dict.fromkeys((*self.warnings, *warnings)))
+        self.breaks = tuple(dict.fromkeys((*self.breaks, *breaks)))
+        for sentence in self.warnings + self.breaks:
+            if self.report and sentence not in known:
+                self.report(sentence)
 
     def place(self, cursor: str | None, at: dict[str, object]) -> dict[str, object]:
         """The parameters of a page. A cursor contains its moment, which counts unless the cursor is untrusted."""
@@ -52,8 +64,8 @@ class Paging:
 class Listing(Iterator[T]):
     """An iterator that fetches pages as you go. A web application asks for one `page` at a time instead."""
 
-    def __init__(self, read: Callable[[Paging], Iterator[T]]) -> None:
-        self._read, self._paging = read, Paging()
+    def __init__(self, read: Callable[[Paging], Iterator[T]], report: Callable[[str], None] | None = None) -> None:
+        self._read, self._paging = read, Paging(report=report)
         self._items = read(self._paging)
 
     def __next__(self) -> T:
@@ -69,7 +81,7 @@ class Listing(Iterator[T]):
         Pass `untrusted=True` if the cursor comes from a user. Only its position then counts, so each page shows the
         moment of the call, by default the present.
         """
-        paging = Paging(one_page=True, start=cursor or None, untrusted=untrusted)
+        paging = Paging(one_page=True, start=cursor or None, untrusted=untrusted, report=self._paging.report)
         items = list(self._read(paging))
         return Page(items, paging.following, paging.searched, paging.warnings, paging.breaks)
 

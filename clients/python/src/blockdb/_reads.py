@@ -8,8 +8,9 @@ from ._model import Entry, Gap, OnGaps, Verdict, read_breaks, read_entry, read_f
 from ._moment import Asked, Moment
 from ._prover import Prover, as_answer, exists, in_order, unproved
 from ._transport import Transport
-from ._wire import Fields, Request, about_key, encoded, lacks_route, unless_absent
-from .errors import ErasedError, Error, MalformedAnswerError, RefusedError, UnprovedError
+from ._warnings import begin_checked_state, note_if_expired
+from ._wire import Fields, Request, about_key, unless_absent
+from .errors import ErasedError, MalformedAnswerError, NotFoundError, UnprovedError
 
 T = TypeVar("T")
 
@@ -27,24 +28,35 @@ class PlainReads:
 
     def get(self, table: str, key: bytes, at: dict[str, object]) -> Entry | None:
         request = about_key("get", table, key, **at)
-        return unless_absent(lambda: self._transport.call(request, lambda found: read_found(found, table, key)))
+        return unless_absent(lambda: self._call(request, lambda found: read_found(found, table, key)))
 
-    def _note_warnings(self, page: Fields) -> None:
-        self._paging.warnings = tuple(dict.fromkeys(self._paging.warnings + read_warnings(page)))
-        self._paging.breaks = tuple(dict.fromkeys(self._paging.breaks + read_breaks(page)))
+    def _call(self, request: Request, read: Callable[[Fields], T]) -> T:
+        """Also keeps the notes of the answer, or those that come with the absence of a key."""
+        try:
+            result, warnings, breaks = self._transport.call(
+                request, lambda answer: (read(answer), read_warnings(answer), read_breaks(answer))
+            )
+        except NotFoundError as error:
+            self._note(error.warnings, error.breaks)
+            raise
+        self._note(warnings, breaks)
+        return result
+
+    def _note(self, warnings: tuple[str, ...], breaks: tuple[str, ...]) -> None:
+        own = self._paging.expiry_warning
+        self._paging.note((own if own and "since_expired" in each else each for each in warnings), breaks)
 
     def pages(
         self, route: str, query: dict[str, object], at: dict[str, object], read: Callable[[Fields], list[T]]
     ) -> Iterator[T]:
         def read_page(page: Fields) -> tuple[list[T], str | None, tuple[Gap, ...] | None]:
             self._paging.searched = page.optional("searched", str) or ""
-            self._note_warnings(page)
             silent = "gaps" not in page and str(query.get("where") or "").strip()
             return read(page), page.optional("cursor", str), None if silent else read_gaps(page)
 
         def fetch(cursor: str | None) -> tuple[list[T], str | None]:
             request = Request(route, query | self._paging.place(cursor, at))
-            items, cursor, gaps = self._transport.call(request, read_page)
+            items, cursor, gaps = self._call(request, read_page)
             if gaps is None and self._on_gaps:
                 raise MalformedAnswerError("the server does not say what it could not compare: upgrade the server")
             if gaps != () and self._verdict:
@@ -58,21 +70,10 @@ class PlainReads:
     def select(self, route: str, wanted: Range, at: dict[str, object], query: dict[str, object]) -> Iterator[Entry]:
         return self.pages(route, wanted.parameters() | query, at, lambda page: wanted.read_page(page)[0])
 
-    def breaks(self, table: str, key: bytes, end: Asked) -> tuple[str, ...]:
-        """For a proved history, whose proof has none. A failure becomes a warning, and does not cost the history."""
-        request = Request("breaks", {"table": table, "encoding": "base64", "key": encoded(key), "to": end.parameter})
-        try:
-            return self._transport.call(request, read_breaks)
-        except Error as error:
-            if isinstance(error, RefusedError) and lacks_route(error):
-                return ()
-            return (f"Changes may be missing: the breaks cannot be read ({error}).",)
-
     def history(self, table: str, key: bytes, page_size: int | None, reverse: bool = False) -> Iterator[Entry]:
         def read(page: Fields) -> EntriesAndCursor:
             if "key" in page and page.binary("key") != key:
                 raise ValueError("it is about a different key than the one requested")
-            self._note_warnings(page)
             revisions = [read_entry(each, table, key) for each in with_values(page, "revisions")]
             return revisions, page.optional("cursor", str)
 
@@ -80,8 +81,8 @@ class PlainReads:
             # This cursor is only a position, so it needs no trust.
             request = about_key("history", table, key, cursor=cursor, limit=page_size, reverse=reverse)
             if cursor:
-                return self._transport.call(request, read)
-            return unless_absent(lambda: self._transport.call(request, read)) or ([], None)
+                return self._call(request, read)
+            return unless_absent(lambda: self._call(request, read)) or ([], None)
 
         return paged(fetch, self._paging)
 
@@ -89,21 +90,30 @@ class PlainReads:
 class VerifiedRead:
     """One call. Each entry of its answer is built from a receipt, and compared with the question."""
 
-    def __init__(
-        self, prover: Prover, table: str, asked: Asked, on_gaps: OnGaps | None = None, paging: Paging | None = None
-    ) -> None:
+    def __init__(self, prover: Prover, table: str, asked: Asked, paging: Paging, on_gaps: OnGaps | None = None) -> None:
         self._prover = prover
         self._plain = PlainReads(prover.trust.transport, on_gaps, prover.verdict, paging)
         self._table = table
         self._asked = asked
+        self._paging = paging
 
     def get(self, key: bytes) -> Entry | None:
         ledger = self._prover.trust.holder(self._table, key)
         moment = Moment(self._prover, self._table, self._asked, [ledger])
+        begin_checked_state(self._paging, self._prover.trust.transport, self._table, key, self._asked)
         entry = self._get_at(key, moment) if moment.heights else self._prover.entry(self._table, key)
         self._prover.check_silent([ledger])
         self._prover.verdict.unproved.add("newest" if entry else "absent")
-        return as_answer(entry, self._asked.expiry_time())
+        answer = as_answer(entry, self._asked.expiry_time())
+        if entry and not answer:
+            note_if_expired(self._paging, entry, self._asked)
+        return answer
+
+    def _is_shown(self, entry: Entry) -> bool:
+        if exists(entry, self._asked.expiry_time()):
+            return True
+        note_if_expired(self._paging, entry, self._asked)
+        return False
 
     def _get_at(self, key: bytes, moment: Moment) -> Entry | None:
         try:
@@ -122,7 +132,7 @@ class VerifiedRead:
 
     def scan(self, wanted: Range, reverse: bool, page_size: int | None) -> Iterator[Entry]:
         rows = self._rows("scan", wanted, {"reverse": reverse, "limit": page_size})
-        return (row for row in in_order(rows, reverse=reverse) if exists(row, self._asked.expiry_time()))
+        return (row for row in in_order(rows, reverse=reverse) if self._is_shown(row))
 
     def find(self, query: dict[str, object]) -> Iterator[Entry]:
         self._prover.verdict.unproved.add("matches")
@@ -131,7 +141,7 @@ class VerifiedRead:
             if entry.key in seen:
                 raise unproved(f"the server lists the key {entry.key[:100]!r} twice", entry)
             seen.add(entry.key)
-            if exists(entry, self._asked.expiry_time()):
+            if self._is_shown(entry):
                 yield entry
 
     def _rows(self, route: str, wanted: Range, query: dict[str, object]) -> Iterator[Entry]:
@@ -139,6 +149,7 @@ class VerifiedRead:
         moment = Moment(self._prover, self._table, self._asked, ledgers)
         self._prover.check_silent(ledgers)
         self._prover.verdict.unproved |= {"newest", "complete"}
+        begin_checked_state(self._paging, self._prover.trust.transport, self._table, None, self._asked)
         for shown in self._plain.select(route, wanted, moment.query, query):
             yield self._within(moment, self._prover.confirm(shown))
 

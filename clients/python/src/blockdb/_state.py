@@ -12,7 +12,7 @@ from datetime import timedelta
 
 from . import _verifier as verifier
 from ._ledger import Ledger, blocks_of
-from ._listing import Range
+from ._listing import Paging, Range
 from ._model import Entry, to_micros, to_time
 from ._moment import Asked, Moment
 from ._proofs import proving
@@ -20,6 +20,7 @@ from ._prover import Prover, without_value
 from ._tail import Tail, TailedPage, parameter, read_page
 from ._trust import Trust
 from ._verifier import Revision, StateAnswer, StatePage
+from ._warnings import begin_checked_state, note_if_expired
 from ._wire import Request, about_key
 from .errors import UnprovedError
 
@@ -73,11 +74,21 @@ class ProvedReads:
         self._presents[table, ledger] = _Present(begun, prover.verdict.heights[ledger] + 1)
         return entry
 
-    def get(self, prover: Prover, table: str, key: bytes, asked: Asked, at_least: int | None = None) -> Entry | None:
+    def get(
+        self,
+        prover: Prover,
+        table: str,
+        key: bytes,
+        asked: Asked,
+        at_least: int | None = None,
+        *,
+        paging: Paging | None = None,
+    ) -> Entry | None:
         """With `at_least`, any state of so many blocks will do."""
         question = _question(table, "key", key)
         question.at_least = [at_least] if at_least else []
-        found = list(self._read(prover, question, asked, "key", {"at_least": at_least}, takes_tail=self._fast_get))
+        query: dict[str, object] = {"at_least": at_least}
+        found = list(self._read(prover, question, asked, "key", query, takes_tail=self._fast_get, paging=paging))
         if found and found[0].state == "withheld":
             raise without_value(found[0])
         return found[0] if found else None
@@ -91,7 +102,14 @@ class ProvedReads:
         return self._read(prover, _question(table, "history", key), asked, "history", _limit(page_size))
 
     def scan(
-        self, prover: Prover, wanted: Range, asked: Asked, page_size: int | None, *, with_absent: bool = False
+        self,
+        prover: Prover,
+        wanted: Range,
+        asked: Asked,
+        page_size: int | None,
+        *,
+        with_absent: bool = False,
+        paging: Paging | None = None,
     ) -> Iterator[Entry]:
         if wanted.prefix is None:
             question = _question(wanted.table, "range", wanted.start or b"", wanted.stop)
@@ -99,7 +117,8 @@ class ProvedReads:
             question = _question(wanted.table, "prefix", wanted.prefix)
         else:
             raise ValueError("pass prefix, or start and stop, not both")
-        return self._read(prover, question, asked, "scan", wanted.parameters() | _limit(page_size), with_absent)
+        query = wanted.parameters() | _limit(page_size)
+        return self._read(prover, question, asked, "scan", query, with_absent, paging=paging)
 
     def _read(
         self,
@@ -110,12 +129,16 @@ class ProvedReads:
         query: dict[str, object],
         with_absent: bool = False,
         takes_tail: bool = False,
+        paging: Paging | None = None,
     ) -> Iterator[Entry]:
         trust, now = self._trust, to_micros(asked.expiry_time())
         ledgers = [trust.holder(question.table, question.key)] if question.of_one_key else trust.ledgers()
         if not asked.heights and not question.at_least:
             self.locate_transactions()
         moment = Moment(prover, question.table, asked, ledgers, proved=True)
+        if paging:
+            key = question.key if question.of_one_key else None
+            begin_checked_state(paging, trust.transport, question.table, key, asked)
         if moment.heights:
             question.at = [moment.heights[ledger.id] + 1 for ledger in ledgers]
         elif not question.at_least:
@@ -148,6 +171,8 @@ class ProvedReads:
         for revision, ledger, proof in heapq.merge(*shards, key=lambda found: found[0].position):
             if with_absent or question.kind == "history" or revision.exists_at(now):
                 yield prover.explained(_to_entry(revision, ledger.id, proof), revision.entry)
+            elif paging:
+                note_if_expired(paging, _to_entry(revision, ledger.id, proof), asked)
         with proving("the proof of state", "\n".join(page.text for page in answer.last.values())):
             answer.finish()
 

@@ -36,6 +36,7 @@ class VerifiedDiff:
         self._field = ChangedField(query.changed_field) if query.changed_field else None
         self._paging = paging
         self._plain = PlainReads(prover.trust.transport, on_gaps, prover.verdict, self._paging)
+        self._aside = PlainReads(prover.trust.transport)  # For reads whose notes are about another period.
         since = query.since or Asked(time=EPOCH)
         try:
             self._start = self._moment(since) if query.since else None
@@ -64,7 +65,7 @@ class VerifiedDiff:
             return shown
         self._is_time_claimed = True
         nothing = DiffQuery(Range(self._table, stop=b"\0"), asked, asked)
-        return next(nothing.pages(self._plain, read, {}))
+        return next(nothing.pages(self._aside, read, {}))
 
     def _is_before(self, entry: Entry) -> bool:
         return self._start.includes(entry) if self._start else (entry.timestamp or EPOCH) <= self._start_time
@@ -98,7 +99,7 @@ class VerifiedDiff:
         for hint in self._hints(self._query):
             sequences = [hint.base_sequence, *(event.sequence for event in hint.events)]
             if hint.event_count > len(hint.events):
-                sequences = [entry.sequence for entry in self._plain.history(self._table, hint.key, None)]
+                sequences = [entry.sequence for entry in self._aside.history(self._table, hint.key, None)]
             change = self._derive(hint.key, sequences)
             if change is None:
                 raise UnprovedError(f"the server lists the key {hint.key[:100]!r}, whose receipts show no such change")

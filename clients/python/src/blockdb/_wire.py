@@ -170,6 +170,8 @@ def refusal(status: int, problem: Fields) -> errors.RefusedError:
     first = problem.optional("operation", int)
     error.operations = tuple(problem.optional("operations", list) or ([] if first is None else [first]))
     error.current_sequence = problem.optional("current_sequence", int)
+    error.warnings = tuple(map(str, problem.optional("warnings", list) or ()))
+    error.breaks = tuple(map(str, problem.optional("breaks", list) or ()))
     error.retry_safe = problem.optional("retry_safe", bool) is not False
     return error
 

@@ -34,6 +34,12 @@ class RefusedError(Error):
     current_sequence: int | None = None
     """After a failed condition, the key's newest revision. It is None if the key is absent."""
 
+    warnings: tuple[str, ...] = ()
+    """If a key is absent from a past state: that its record has expired since."""
+
+    breaks: tuple[str, ...] = ()
+    """If a historical read finds no such key: the breaks in which it may have been lost."""
+
     foreign: bool = False
     """Whether another program has answered, such as a proxy. To a write, that causes an `OutcomeUnknownError`."""
 

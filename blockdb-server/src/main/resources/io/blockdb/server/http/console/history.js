@@ -22,12 +22,13 @@ const SHOWN_AT_ONCE = 25;
  *
  * @param {Page} page
  * @param {string} table
+ * @param {string} [to] the end of the period. Default: the present
  */
-export async function breaksOf({ db, signal }, table) {
+export async function breaksOf({ db, signal }, table, to) {
   /** @type {{breaks?: string[]} | undefined} */
   const answer = table.startsWith("_")
     ? undefined
-    : await unless([404], db.request("breaks", { query: { table }, signal }));
+    : await unless([404], db.request("breaks", { query: { table, to }, signal }));
   return answer?.breaks ?? [];
 }
 

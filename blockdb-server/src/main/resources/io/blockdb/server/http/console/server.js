@@ -38,12 +38,14 @@ async function send(url, init) {
 }
 
 /**
- * A client with the user's login. It gives up soon, because somebody is waiting.
+ * A client with the user's login. It gives up soon, because somebody is waiting. It logs no warnings, because the pages
+ * show them.
  *
  * @param {import("./client/index.js").Options} [options]
  */
 export function connect(options = {}) {
-  return new BlockDb(ADDRESS, { token: storedLogin()?.token || undefined, fetch: send, retryFor: 4000, ...options });
+  const token = storedLogin()?.token || undefined;
+  return new BlockDb(ADDRESS, { token, fetch: send, retryFor: 4000, onWarning: () => {}, ...options });
 }
 
 /**

@@ -4,6 +4,7 @@ import { ChangeList } from "./change-list.js";
 import { parseAt } from "./client/moment.js";
 import { csvOf } from "./csv.js";
 import { columnsOf, labelOf, leavesIn } from "./fields.js";
+import { breaksOf } from "./history.js";
 import { Listing } from "./listing.js";
 import { html, nothing } from "./lit/lit-html.js";
 import { address, recordAddress } from "./page.js";
@@ -264,6 +265,21 @@ function pastNotice(table, query) {
 }
 
 /**
+ * The breaks up to a past time. A failure becomes a warning, and does not cost the list.
+ *
+ * @type {(page: Page, table: string, query: Query) => Promise<string[]>}
+ */
+async function pastBreaks(page, table, query) {
+  const at = unlessPresent(query.at);
+  if (parseAt(at).micros === undefined) {
+    return [];
+  }
+  return breaksOf(page, table, at).catch((error) => [
+    `Changes may be missing: the breaks cannot be read. ${explained(error)}`,
+  ]);
+}
+
+/**
  * The question for the evidence of a search. Without a filter or a date there is none, because whole histories prove more. An
  * order is no part of it: the server would leave out what it cannot sort.
  *
@@ -299,6 +315,7 @@ export async function open(page) {
     }),
     readable ? sampleOf(page, name, query.prefix) : [],
   ]);
+  const breaks = listing ? await pastBreaks(page, name, query) : [];
   const deleted = listing && query.deleted ? await deletedOf(page, name, query).catch(explained) : undefined;
   const gone = () => (typeof deleted === "object" ? deleted.rows.map((row) => deletedRow(name, row, readable)) : []);
   const known = () => columnsOf([...[...(listing?.rows ?? []), ...gone()].map(({ revision }) => revision), ...sample]);
@@ -341,5 +358,6 @@ export async function open(page) {
   };
   return () => html`${top(!listing ? null : readable ? questionOf(name, query) : undefined)} ${search()}
     ${query.at && listing ? pastNotice(name, query) : nothing}
+    ${breaks.map((warning) => notice("warn", stored(warning, 2000)))}
     ${listing ? records(listing) : notice("bad", failure)}`;
 }

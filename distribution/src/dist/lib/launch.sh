@@ -188,12 +188,6 @@ java_flags() {
         short)
             prefer_collector -XX:+UseSerialGC
             prefer -XX:TieredStopAtLevel=1 -XX:-UsePerfData
-            # The class files of picocli are so old that no archive spares their verification. And an archive at a random
-            # address needs all its pointers changed. A later JDK may lack these options.
-            if [ "$java_major" -le 25 ]; then
-                java_options="$java_options -XX:+UnlockDiagnosticVMOptions"
-                prefer -XX:-BytecodeVerificationRemote -XX:ArchiveRelocationMode=0
-            fi
             ;;
         long) prefer_collector -XX:+UseParallelGC ;;
         server)

@@ -231,6 +231,21 @@ final class LauncherIT {
     }
 
     @Test
+    void commandsThatReadAWholeLedgerGetTheOptimizingCompiler() throws Exception {
+        for (String command : List.of("pack", "audit", "verify")) {
+            String arguments = javaArguments("X", "", "blockdb-cli", command);
+            assertFalse(arguments.contains("TieredStopAtLevel"), arguments);
+        }
+    }
+
+    @Test
+    void shortCommandsKeepTheSafeguardsOfTheJvm() throws Exception {
+        String arguments = javaArguments("X", "", "blockdb-cli", "check-receipt");
+        assertTrue(arguments.contains("TieredStopAtLevel"), arguments);
+        assertFalse(arguments.matches("(?s).*(BytecodeVerification|ArchiveRelocationMode).*"), arguments);
+    }
+
+    @Test
     void aServerAsksForHugePagesWhereLinuxOffersThemUnlessTheUserHasDecided() throws Exception {
         String flag = "-XX:+UseTransparentHugePages";
         Path modes = Path.of("/sys/kernel/mm/transparent_hugepage/enabled");

@@ -1,5 +1,5 @@
 // What the drivers of the conformance kit share: a line of JSON for each task, and one for its outcome.
-// ConformanceTest in blockdb-cli runs them, and Driver.java there describes the fields.
+// ConformanceTest in system-tests runs them, and Driver.java there describes the fields.
 
 import { createInterface } from "node:readline";
 

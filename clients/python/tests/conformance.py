@@ -1,6 +1,6 @@
 """The driver of the conformance kit for this client: a line of JSON for each task, and one for its outcome.
 
-ConformanceTest in blockdb-cli runs it, and Driver.java there describes the fields.
+ConformanceTest in system-tests runs it, and Driver.java there describes the fields.
 """
 
 import json

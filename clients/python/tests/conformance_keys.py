@@ -1,4 +1,4 @@
-"""Judges the cases of KeyListLiesTest in blockdb-cli, which come as JSON, and prints a line for each outcome."""
+"""Judges the cases of KeyListLiesTest in system-tests, which come as JSON, and prints a line for each outcome."""
 
 import functools
 import json

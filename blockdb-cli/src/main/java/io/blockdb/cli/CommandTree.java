@@ -73,7 +73,24 @@ public final class CommandTree {
 
     /** The commands of the short help, which must fit on a screen of 24 lines. */
     private static final List<String> EVERYDAY = List.of(
-"demo", "put", "get", "scan", "find", "history", "table", "import", "interactive", "receipt", "evidence", "check", "verify", "stats", "init", "cluster", "backup", "restore");
+            "demo",
+            "put",
+            "get",
+            "scan",
+            "find",
+            "history",
+            "table",
+            "import",
+            "interactive",
+            "receipt",
+            "evidence",
+            "check",
+            "verify",
+            "stats",
+            "init",
+            "cluster",
+            "backup",
+            "restore");
 
     private static final String OVERVIEW = "overview";
 
@@ -195,7 +212,7 @@ public final class CommandTree {
             text.append("  %-11s %s\n"
                     .formatted(name, command.getCommandSpec().usageMessage().description()[0]));
         }
-    return text + "\n'blockdb-cli help COMMAND' explains one. 'blockdb-cli help --all' lists all.\n";
+        return text + "\n'blockdb-cli help COMMAND' explains one. 'blockdb-cli help --all' lists all.\n";
     }
 
     /**

@@ -28,10 +28,13 @@ import io.blockdb.db.TableSize;
 import io.blockdb.db.VerifyScope;
 import io.blockdb.service.Moment;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.Collections;
+import java.util.Deque;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.NoSuchElementException;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Function;
@@ -361,5 +364,34 @@ public final class Admin {
         Optional<List<LedgerId>> shards = runner.call(ProofCalls.USUAL.layout())
                 .map(receipt -> TrustedDatabase.layout(receipt).ledgers());
         return shards.isPresent() ? shards.get() : Collections.singletonList(null);
+    }
+
+    /**
+     * Walks several listings, one after the other. The iterator of {@code Stream.flatMap} would load each of them whole.
+     *
+     * <p>Threading: one thread at a time.
+     */
+    private static final class ConcatenatedIterator<T> implements Iterator<T> {
+        private final Deque<Iterator<T>> parts;
+
+        ConcatenatedIterator(List<Iterator<T>> parts) {
+            this.parts = new ArrayDeque<>(parts);
+        }
+
+        @Override
+        public boolean hasNext() {
+            while (!parts.isEmpty() && !parts.element().hasNext()) {
+                parts.remove();
+            }
+            return !parts.isEmpty();
+        }
+
+        @Override
+        public T next() {
+            if (!hasNext()) {
+                throw new NoSuchElementException();
+            }
+            return parts.element().next();
+        }
     }
 }

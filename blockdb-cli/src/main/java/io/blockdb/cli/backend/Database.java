@@ -13,7 +13,7 @@ import io.blockdb.service.EntryKey;
 import io.blockdb.service.Maintenance;
 import io.blockdb.service.Moment;
 import io.blockdb.service.Proofs;
-import io.blockdb.service.ReadNotesFinder;
+import io.blockdb.service.ReadNotes;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.service.Store;
 import java.io.IOException;
@@ -119,7 +119,7 @@ public interface Database extends ImportDatabase {
     default void buildProofs(TableName table, CopyProgress progress) throws IOException {}
 
     /** Finds what to print beside the answer to a read. */
-    default ReadNotesFinder notes() throws IOException {
-        return ReadNotesFinder.forCommandLine(store());
+    default ReadNotes.Finder notes() throws IOException {
+        return ReadNotes.Finder.forCommandLine(store());
     }
 }

@@ -20,7 +20,7 @@ import io.blockdb.service.Entry;
 import io.blockdb.service.EntryDetail;
 import io.blockdb.service.HostedStore;
 import io.blockdb.service.Moment;
-import io.blockdb.service.ReadNotesFinder;
+import io.blockdb.service.ReadNotes;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.service.Recording;
 import io.blockdb.service.TableDefinitions;
@@ -443,8 +443,8 @@ public final class GuardedStore implements HostedStore {
     }
 
     /** Finds what to send beside the answer to a read of this store. */
-    public ReadNotesFinder notes() {
-        return ReadNotesFinder.forServer(this, store);
+    public ReadNotes.Finder notes() {
+        return ReadNotes.Finder.forServer(this, store);
     }
 
     /** Whoever may list the changes of a table may know its breaks. Null stands for any table. */

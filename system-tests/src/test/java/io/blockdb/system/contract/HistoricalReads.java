@@ -161,7 +161,7 @@ record HistoricalReads(Site site, String node, String keys, String at, boolean s
     }
 
     List<Read> commandLine(String option, String database) throws IOException {
-        String trust = " --key " + Files.writeString(Path.of(site.path("keys")), keys);
+        String trust = " --verifier-key " + Files.writeString(Path.of(site.path("keys")), keys);
         List<Read> reads = new ArrayList<>();
         CliHarness cli = new CliHarness(Path.of(site.path("unused")))
                 .unset("BLOCKDB_DATA_DIR")

@@ -87,7 +87,9 @@ final class HistoricalReadsTest {
         site.run(url, "put", "lasting", "{\"n\":1}", "-t", TABLE);
         site.awaitUpload(List.of("lost"));
         site.stop();
-        site.run("restore", site.path("backup"), "-d", site.path(NODE));
+        site.run("-d", site.path("lost"), "key", "save", site.path("saved"));
+        site.run("-d", site.path(NODE), "restore", site.path("backup"));
+        site.run("-d", site.path(NODE), "key", "load", site.path("saved"));
 
         site.start(members, Map.of());
         url = "--url=" + site.url(NODE);

@@ -22,6 +22,8 @@ final class HarmlessExamplesTest {
     private static final Set<String> INTENDED = Set.of(
             // A token that lasts an hour, after it was read
             "export BLOCKDB_TOKEN=$(cat node1/admin.token) && rm node1/admin.token",
+            // The process id of a server that the README has just started, in its own directory
+            "echo $! > node$1.pid",
             // An export, which the old database can write again
             "rm move.jsonl",
             // A certificate, after its renewal

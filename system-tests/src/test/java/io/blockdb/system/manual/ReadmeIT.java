@@ -64,14 +64,16 @@ final class ReadmeIT {
         String ownPorts = Integer.toString(Ports.reserveRow(SERVERS) / 10);
 
         // If the script hangs, timeout also ends the servers that it has started.
-        String[] printed = run("timeout", "540", "bash", "-c", script.toString().replaceAll("\\b808", ownPorts)).split(NEXT, -1);
+        String[] printed = run("timeout", "540", "bash", "-c", script.toString().replaceAll("\\b808", ownPorts))
+                .split(NEXT, -1);
 
         assertEquals(readme.split("```sh").length - 1, blocks.size(), "every block has run");
         for (int i = 0; i < blocks.size(); i++) {
             String shown = blocks.get(i).group(2);
             assertFalse(printed[i].contains("server.log <=="), printed[i]);
             if (shown != null) {
-                assertLinesMatch(ShellExamplesIT.shown(shown), printed[i].lines().toList(), printed[i]);
+                assertLinesMatch(
+                        ShellExamplesIT.shown(shown), printed[i].lines().toList(), printed[i]);
             }
         }
     }

@@ -74,7 +74,9 @@ final class ShellExamplesIT {
 
     /** {@link ReadmeIT} runs the README. */
     static List<String> pages() throws IOException {
-        return Example.pagesWith("sh", "console").stream().filter(page -> !page.equals("README.md")).toList();
+        return Example.pagesWith("sh", "console").stream()
+                .filter(page -> !page.equals("README.md"))
+                .toList();
     }
 
     @ParameterizedTest
@@ -152,13 +154,12 @@ final class ShellExamplesIT {
 
     /** The output that a block shows, as patterns. An ellipsis stands for any text, and alone for any lines. */
     static List<String> shown(Example example) {
-return shown(COMMAND.matcher(example.text()).replaceAll(""));
-}
+        return shown(COMMAND.matcher(example.text()).replaceAll(""));
+    }
 
-static List<String> shown(String output) {
+    static List<String> shown(String output) {
         List<String> patterns = new ArrayList<>();
-        for (String line :
-                output.lines().toList()) {
+        for (String line : output.lines().toList()) {
             patterns.add(line.strip().equals("…") ? ">> any lines >>" : "\\Q" + line.replace("…", "\\E.*\\Q") + "\\E");
         }
         return patterns;

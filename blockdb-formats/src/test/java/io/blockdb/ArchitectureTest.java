@@ -1,7 +1,7 @@
 package io.blockdb;
 
 import com.tngtech.archunit.library.dependencies.SlicesRuleDefinition;
-import io.blockdb.testing.ModuleRules;
+import io.blockdb.testing.LibraryRules;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 /** Says which package may import which. */
 @Tag("gate")
-class ArchitectureTest extends ModuleRules {
+class ArchitectureTest extends LibraryRules {
     private static final String JSON = "com.fasterxml.jackson.core..";
 
     private static final Map<String, List<String>> MAY_USE = Map.of(

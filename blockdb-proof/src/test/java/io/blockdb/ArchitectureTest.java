@@ -1,13 +1,13 @@
 package io.blockdb;
 
-import io.blockdb.testing.ModuleRules;
+import io.blockdb.testing.LibraryRules;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 
 /** Says which package may import which. */
 @Tag("gate")
-class ArchitectureTest extends ModuleRules {
+class ArchitectureTest extends LibraryRules {
     ArchitectureTest() {
         super(
                 Map.of("base", List.of(), "proof", List.of("base"), "access", List.of("base")),

@@ -8,7 +8,7 @@ import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
-import io.blockdb.testing.ModuleRules;
+import io.blockdb.testing.LibraryRules;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 
 /** Says which package may import which. */
 @Tag("gate")
-class ArchitectureTest extends ModuleRules {
+class ArchitectureTest extends LibraryRules {
     /** For each package, the other packages of BlockDB that it may use. */
     private static final Map<String, List<String>> MAY_USE = Map.ofEntries(
             Map.entry("tls", List.of("proof")),

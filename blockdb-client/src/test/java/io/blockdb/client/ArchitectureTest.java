@@ -1,17 +1,9 @@
 package io.blockdb.client;
 
-import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.tngtech.archunit.base.DescribedPredicate;
-import com.tngtech.archunit.core.domain.JavaClass;
-import com.tngtech.archunit.core.domain.JavaClasses;
-import com.tngtech.archunit.core.importer.ClassFileImporter;
-import com.tngtech.archunit.core.importer.ImportOption;
-import java.util.Collections;
-import java.util.Map;
-import java.util.stream.Collectors;
+import io.blockdb.testing.ModuleRules;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -20,15 +12,11 @@ import org.junit.jupiter.api.Test;
  * the JDK.
  */
 @Tag("gate")
-class ArchitectureTest {
-    private static final JavaClasses CLASSES = new ClassFileImporter()
-            .withImportOption(new ImportOption.DoNotIncludeTests())
-            .withImportOption(location -> !location.contains("/client/junit/"))
-            .importPackages("io.blockdb.client");
+class ArchitectureTest extends ModuleRules {
 
     @Test
     void theClientNeedsProofsAndNoEngine() {
-        DescribedPredicate<JavaClass> allowed = JavaClass.Predicates.resideInAnyPackage(
+        List<String> allowed = List.of(
                 "java..",
                 "javax.net.ssl..",
                 "io.blockdb.client..",
@@ -40,24 +28,18 @@ class ArchitectureTest {
                 "io.blockdb.service",
                 "io.blockdb.db",
                 "com.fasterxml.jackson.core..",
-                "org.jspecify.annotations..");
-        classes()
-                .should()
-                .onlyDependOnClassesThat(DescribedPredicate.describe(
-                        "belong to the engine's public packages, the JDK or Jackson's core",
-                        type -> type.getBaseComponentType().isPrimitive()
-                                || allowed.test(type.getBaseComponentType())
-                                || type.getFullName().equals("io.blockdb.io.AtomicOutputFile")))
-                .check(CLASSES);
+                "org.jspecify.annotations..",
+                "io.blockdb.io.AtomicOutputFile");
+        for (String name : List.of("", ".wire", ".trust")) {
+            assertUsesOnly("io.blockdb.client" + name, allowed);
+        }
     }
 
     @Test
     void recordsAddNoDependency() {
-        classes()
-                .should()
-                .onlyDependOnClassesThat()
-                .resideInAnyPackage(
-                        "",
+        assertUsesOnly(
+                "io.blockdb.records",
+                List.of(
                         "java..",
                         "javax.sql",
                         "io.blockdb.records",
@@ -66,20 +48,19 @@ class ArchitectureTest {
                         "io.blockdb.base",
                         "io.blockdb.service",
                         "io.blockdb.db",
-                        "org.jspecify.annotations")
-                .check(new ClassFileImporter()
-                        .withImportOption(new ImportOption.DoNotIncludeTests())
-                        .importPackages("io.blockdb.records"));
+                        "org.jspecify.annotations"));
     }
 
     /** These classes lead to the engine's libraries, which the client does not need. */
     @Test
     void theClientOpensNoDatabase() {
         noClasses()
+                .that()
+                .resideInAPackage("io.blockdb.client..")
                 .should()
                 .dependOnClassesThat()
                 .haveNameMatching("io.blockdb.(db.(BlockDb|Engine|Options|Snapshot)|service.(Local.*|Replica))")
-                .check(CLASSES);
+                .check(classes);
     }
 
     /** The command line uses this package, and loading {@code java.net.http} takes half a second. */
@@ -91,22 +72,6 @@ class ArchitectureTest {
                 .should()
                 .dependOnClassesThat()
                 .resideInAnyPackage("io.blockdb.client", "java.net.http..")
-                .check(CLASSES);
-    }
-
-    @Test
-    void noPackageHasMoreThan55Classes() {
-        Map<String, Long> sizes = CLASSES.stream()
-                .filter(type -> type.isTopLevelClass() && !type.getSimpleName().equals("package-info"))
-                .collect(Collectors.groupingBy(JavaClass::getPackageName, Collectors.counting()));
-        assertTrue(Collections.max(sizes.values()) <= 55, sizes::toString);
-    }
-
-    @Test
-    void typesHaveNoVagueNames() {
-        noClasses()
-                .should()
-                .haveNameMatching(".*(Util|Utils|Helper|Helpers|Manager|Impl|Common|Misc)(\\$.*)?")
-                .check(CLASSES);
+                .check(classes);
     }
 }

@@ -62,7 +62,7 @@ public class LedgerTreeBenchmark {
             ByteBuffer.wrap(number).putLong(i);
             filled.append(MerkleTree.leafHash(number));
         }
-        filled.root();
+        filled.rootAt(filled.size());
     }
 
     /** Deletes the files. */

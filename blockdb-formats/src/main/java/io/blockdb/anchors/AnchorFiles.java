@@ -52,11 +52,6 @@ public final class AnchorFiles {
         return new AnchorFiles(Environment.system().fileSystem(), dataDirectory, ledger);
     }
 
-    /** Where the files are. */
-    public Path directory() {
-        return directory;
-    }
-
     /** The newest checkpoint of each anchor, with all anchors that have accepted it. The largest is first. */
     public List<AnchoredCheckpoint> newest() throws IOException {
         TreeMap<Long, AnchoredCheckpoint> found = new TreeMap<>();

@@ -362,16 +362,4 @@ public final class Verdict {
             }
         });
     }
-
-    /** The whole verdict, as the JavaScript checker returns it. */
-    public String toJson() throws IOException {
-        return EvidenceLineBuffer.object(json -> {
-            json.writeStringField("mark", mark().name().toLowerCase(Locale.ROOT));
-            json.writeStringField("headline", headline());
-            json.writeObjectField("from", from());
-            json.writeNumberField("until", until());
-            json.writeFieldName("claims");
-            json.writeRawValue(claimsJson());
-        });
-    }
 }

@@ -29,6 +29,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.regex.Matcher;
@@ -261,7 +262,7 @@ abstract class VerdictFixture {
                                 .map(claim -> " " + verdict.reasons(claim))
                                 .collect(Collectors.joining()),
                 name);
-        assertEquals("0 " + verdict.toJson(), inJavaScript(data), name);
+        assertEquals("0 " + toJson(verdict), inJavaScript(data), name);
         return verdict;
     }
 
@@ -270,5 +271,17 @@ abstract class VerdictFixture {
                 assertThrows(ProofException.class, () -> inJava(data), name).reason();
         assertTrue(found.contains(reason), found);
         assertEquals("1", inJavaScript(data), name);
+    }
+
+    /** The whole verdict, as the JavaScript checker returns it. */
+    private static String toJson(Verdict verdict) throws IOException {
+        return EvidenceLineBuffer.object(json -> {
+            json.writeStringField("mark", verdict.mark().name().toLowerCase(Locale.ROOT));
+            json.writeStringField("headline", verdict.headline());
+            json.writeObjectField("from", verdict.from());
+            json.writeNumberField("until", verdict.until());
+            json.writeFieldName("claims");
+            json.writeRawValue(verdict.claimsJson());
+        });
     }
 }

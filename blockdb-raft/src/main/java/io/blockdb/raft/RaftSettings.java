@@ -1,5 +1,6 @@
 package io.blockdb.raft;
 
+import io.blockdb.db.format.DataDirectory;
 import io.blockdb.raft.group.MemberConfig;
 import io.blockdb.raft.ratis.LogSegments;
 import io.blockdb.raft.ratis.PatchedRpc;
@@ -97,7 +98,7 @@ final class RaftSettings {
     static void requireUsablePath(Path directory) throws IOException {
         RaftProperties properties = new RaftProperties();
         RaftServerConfigKeys.setStorageDir(
-                properties, List.of(directory.resolve("raft").toFile()));
+                properties, List.of(DataDirectory.raftIn(directory).toFile()));
         if (RaftServerConfigKeys.storageDir(properties).size() > 1) {
             throw new IOException(
                     "the path " + directory.toAbsolutePath() + " has a comma, and Raft cannot keep its log there."

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.raft.group.MemberConfig;
+import io.blockdb.raft.group.MemberConfigs;
 import io.blockdb.raft.group.MemberTimeouts;
 import io.blockdb.raft.group.ReplicationGroup;
 import java.io.IOException;
@@ -43,7 +44,7 @@ class FailingFollowerTest {
 
     /** Heartbeats are further apart than the pause that Ratis makes after an error. */
     private static void form(Members members, Duration watchdog) throws IOException {
-        MemberTimeouts usual = MemberTimeouts.of(Duration.ofSeconds(1));
+        MemberTimeouts usual = MemberConfigs.timeouts(Duration.ofSeconds(1));
         for (String name : members.ports.keySet()) {
             members.start(new MemberConfig(
                     name,

@@ -13,6 +13,7 @@ import io.blockdb.db.OutcomeUnknownException;
 import io.blockdb.db.ReadOnlyException;
 import io.blockdb.raft.calls.MemberChannels;
 import io.blockdb.raft.calls.RecipientId;
+import io.blockdb.raft.group.MemberConfigs;
 import io.blockdb.raft.group.MemberService;
 import io.blockdb.raft.group.MemberTimeouts;
 import io.blockdb.raft.group.ReplicationGroup;
@@ -98,7 +99,7 @@ class HangingDiskTest {
 
     private static void form(Members members, String leader) throws IOException {
         for (String name : List.of("a", "b", "c")) {
-            members.start(members.config(name, members.peersOf(name), false).withTimes(TIMES));
+            members.start(MemberConfigs.withTimes(members.config(name, members.peersOf(name), false), TIMES));
         }
         members.awaitSettled();
         members.makeLeader(leader);

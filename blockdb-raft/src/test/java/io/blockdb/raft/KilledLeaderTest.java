@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.CannotSignException;
-import io.blockdb.raft.group.MemberTimeouts;
+import io.blockdb.raft.group.MemberConfigs;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -57,7 +57,7 @@ class KilledLeaderTest {
         try (Members members = new Members(root, "a", "b", "c")) {
             Process leader = process(members, "a");
             try {
-                members.startWith(MemberTimeouts.of(Duration.ofHours(1)), "b", "c");
+                members.startWith(MemberConfigs.timeouts(Duration.ofHours(1)), "b", "c");
                 for (String name : List.of("b", "c")) {
                     // Its key is the last thing that a new member writes.
                     await(name + " signs", () -> signs(members.database(name)));

@@ -9,8 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.db.BlockDb;
 import io.blockdb.raft.calls.MemberRefusedException;
+import io.blockdb.raft.group.MemberConfigs;
 import io.blockdb.raft.group.MemberStatus;
-import io.blockdb.raft.group.MemberTimeouts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -86,8 +86,8 @@ class MemberChangesTest {
         try (Members members = new Members(root, "a", "b")) {
             RaftMember a = members.start(members.config("a", List.of(), false));
             members.database("a");
-            RaftMember b = members.start(
-                    members.config("b", members.peersOf("b"), true).withTimes(MemberTimeouts.of(Duration.ofHours(1))));
+            RaftMember b = members.start(MemberConfigs.withTimes(
+                    members.config("b", members.peersOf("b"), true), MemberConfigs.timeouts(Duration.ofHours(1))));
             members.awaitSettled();
             members.makeLeader("a");
 

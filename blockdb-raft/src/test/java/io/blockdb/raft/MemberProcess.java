@@ -1,6 +1,6 @@
 package io.blockdb.raft;
 
-import io.blockdb.raft.group.MemberConfig;
+import io.blockdb.raft.group.MemberConfigs;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
@@ -17,7 +17,7 @@ public final class MemberProcess {
         PrintStream parent = System.out;
         System.setOut(new PrintStream(OutputStream.nullOutputStream())); // Nobody reads the log.
         int port = Integer.parseInt(arguments[1]);
-        RaftMember.start(new MemberConfig(
+        RaftMember.start(MemberConfigs.of(
                 arguments[0],
                 "127.0.0.1",
                 port,

@@ -10,6 +10,7 @@ import io.blockdb.db.Options;
 import io.blockdb.db.Packing;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.raft.group.MemberConfig;
+import io.blockdb.raft.group.MemberConfigs;
 import io.blockdb.raft.group.MemberTimeouts;
 import io.blockdb.raft.group.ReplicationGroup;
 import io.blockdb.raft.ratis.OpenLogFile;
@@ -94,7 +95,7 @@ final class Members implements AutoCloseable {
     }
 
     MemberConfig config(String name, List<String> peers, boolean join, Options options) {
-        return new MemberConfig(
+        return MemberConfigs.of(
                 name,
                 "127.0.0.1",
                 ports.get(name),
@@ -128,7 +129,7 @@ final class Members implements AutoCloseable {
     /** Starts members with other times, and waits until they serve. */
     void startWith(MemberTimeouts times, String... names) throws IOException {
         for (String name : names) {
-            start(config(name, peersOf(name), false).withTimes(times));
+            start(MemberConfigs.withTimes(config(name, peersOf(name), false), times));
         }
         running.keySet().forEach(this::database);
     }

@@ -6,6 +6,7 @@ import io.blockdb.db.BlockDb;
 import io.blockdb.db.MemberFiles;
 import io.blockdb.io.DiskFileSystem;
 import io.blockdb.raft.group.MemberConfig;
+import io.blockdb.raft.group.MemberConfigs;
 import io.blockdb.raft.group.MemberTimeouts;
 import io.blockdb.raft.group.ShardSettings;
 import io.blockdb.raft.membership.RaftDirectory.Marker;
@@ -48,8 +49,9 @@ final class RatisGroupTest extends GroupContract {
     @Override
     protected Part start(String name, boolean timesOut) throws IOException {
         Duration election = timesOut ? Duration.ofSeconds(1) : Duration.ofHours(1);
-        MemberConfig config = members.config(name, List.of(), false)
-                .withTimes(new MemberTimeouts(Duration.ofMillis(250), election, Duration.ofSeconds(1), Duration.ZERO));
+        MemberConfig config = MemberConfigs.withTimes(
+                members.config(name, List.of(), false),
+                new MemberTimeouts(Duration.ofMillis(250), election, Duration.ofSeconds(1), Duration.ZERO));
         RaftHost host = new RaftHost(config, ShardSettings.ONE_LEDGER);
         try {
             RaftMember member = host.add(0, new RaftMember(host, 0, config, first -> {}));

@@ -3,7 +3,7 @@ package io.blockdb.raft;
 import static io.blockdb.testing.Await.await;
 
 import io.blockdb.raft.group.MemberConfig;
-import io.blockdb.raft.group.MemberTimeouts;
+import io.blockdb.raft.group.MemberConfigs;
 import io.blockdb.raft.group.ReplicationGroup;
 import io.blockdb.raft.log.GroupIds;
 import io.blockdb.raft.ratis.OpenLogFile;
@@ -92,7 +92,8 @@ final class RecordedRatis implements AutoCloseable {
     }
 
     private RaftServer.Division start(Members places, String name, RaftGroup group) throws IOException {
-        MemberConfig config = places.config(name, List.of(), false).withTimes(MemberTimeouts.of(Duration.ofHours(1)));
+        MemberConfig config = MemberConfigs.withTimes(
+                places.config(name, List.of(), false), MemberConfigs.timeouts(Duration.ofHours(1)));
         RaftProperties properties = RaftSettings.of(config, places.directory(name));
         RaftConfigKeys.Rpc.setType(properties, new RecordingRpc());
         properties.set("raft.server.log.appender.buffer.byte-limit", "2MB");

@@ -12,6 +12,7 @@ import io.blockdb.raft.calls.MemberChannels;
 import io.blockdb.raft.calls.MemberRefusedException;
 import io.blockdb.raft.calls.RecipientId;
 import io.blockdb.raft.group.MemberConfig;
+import io.blockdb.raft.group.MemberConfigs;
 import io.blockdb.raft.group.MemberService;
 import io.blockdb.raft.group.ShardSettings;
 import io.blockdb.raft.tls.ClusterSecret;
@@ -43,7 +44,7 @@ class SecurityTest {
     void onlyWhoKnowsTheSecretIsAnswered() throws IOException {
         try (Members members = new Members(root, "a", "b")) {
             for (String name : List.of("a", "b")) {
-                members.start(members.config(name, members.peersOf(name), false).withSecret(SECRET));
+                members.start(MemberConfigs.withSecret(members.config(name, members.peersOf(name), false), SECRET));
             }
             members.database("a").put(Members.bytes("k"), Members.bytes("v"));
             members.database("b");
@@ -100,7 +101,7 @@ class SecurityTest {
 
     @Test
     void withoutASecretThePortStaysOnTheLoopbackAddress() {
-        MemberConfig config = new MemberConfig(
+        MemberConfig config = MemberConfigs.of(
                 "a", "0.0.0.0", 0, "a:1", "", List.of(), false, Duration.ofSeconds(1), root, Members.OPTIONS);
         IOException refused = assertThrows(IOException.class, () -> new RaftHost(config, ShardSettings.ONE_LEDGER));
         assertTrue(refused.getMessage().contains("CLUSTER_SECRET"), refused.getMessage());
@@ -111,11 +112,11 @@ class SecurityTest {
         assertThrows(IllegalArgumentException.class, () -> ClusterSecret.of("short"));
         assertFalse(SECRET.toString().contains("0123"));
         assertNull(config().credentials());
-        assertFalse(config().withSecret(SECRET).toString().contains("0123"));
+        assertFalse(MemberConfigs.withSecret(config(), SECRET).toString().contains("0123"));
     }
 
     private MemberConfig config() {
-        return new MemberConfig(
+        return MemberConfigs.of(
                 "a", "127.0.0.1", 0, "a:1", "", List.of(), false, Duration.ofSeconds(1), root, Members.OPTIONS);
     }
 }

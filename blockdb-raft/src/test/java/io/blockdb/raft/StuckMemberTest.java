@@ -15,6 +15,7 @@ import io.blockdb.db.RefusedException;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.db.WriteBatch;
 import io.blockdb.raft.group.MemberConfig;
+import io.blockdb.raft.group.MemberConfigs;
 import io.blockdb.raft.group.MemberService;
 import io.blockdb.raft.group.MemberTimeouts;
 import io.blockdb.raft.log.ProposalCodec;
@@ -72,7 +73,7 @@ class StuckMemberTest {
     }
 
     private RaftMember startC(Duration watchdog) throws IOException {
-        MemberTimeouts usual = MemberTimeouts.of(Duration.ofMillis(500));
+        MemberTimeouts usual = MemberConfigs.timeouts(Duration.ofMillis(500));
         return members.start(new MemberConfig(
                 "c",
                 "127.0.0.1",

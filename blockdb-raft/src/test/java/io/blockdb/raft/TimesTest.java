@@ -13,6 +13,7 @@ import io.blockdb.db.ReadOnlyException;
 import io.blockdb.db.Revision;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.io.Environment;
+import io.blockdb.raft.group.MemberConfigs;
 import io.blockdb.raft.group.MemberTimeouts;
 import io.blockdb.raft.group.PeerDirectory;
 import io.blockdb.raft.group.ReplicationGroup;
@@ -175,7 +176,7 @@ class TimesTest {
     @Test
     void aHeartbeatIsAtMostHalfOfTheElectionTimeout() {
         Duration second = Duration.ofSeconds(1);
-        assertEquals(Duration.ofMillis(500), MemberTimeouts.of(second).heartbeat());
+        assertEquals(Duration.ofMillis(500), MemberConfigs.timeouts(second).heartbeat());
         assertThrows(
                 IllegalArgumentException.class,
                 () -> new MemberTimeouts(Duration.ofMillis(501), second, second, second));
@@ -213,7 +214,7 @@ class TimesTest {
                 new MemberTimeouts(Duration.ofMillis(20), Duration.ofHours(1), Duration.ofSeconds(1), Duration.ZERO);
         try (Members members = new Members(root, "a", "b")) {
             for (String name : List.of("a", "b")) {
-                members.start(members.config(name, members.peersOf(name), false).withTimes(times));
+                members.start(MemberConfigs.withTimes(members.config(name, members.peersOf(name), false), times));
             }
             members.database("a");
             members.database("b");

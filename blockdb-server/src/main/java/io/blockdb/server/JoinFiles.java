@@ -1,6 +1,7 @@
 package io.blockdb.server;
 
 import io.blockdb.db.MemberFiles;
+import io.blockdb.db.format.DataDirectory;
 import io.blockdb.io.DirectoryLock;
 import io.blockdb.io.Environment;
 import io.blockdb.io.FileSystem;
@@ -46,7 +47,7 @@ final class JoinFiles {
 
     JoinFiles(Path root) {
         this.root = root;
-        this.raft = root.resolve("raft");
+        this.raft = DataDirectory.raftIn(root);
         this.aside = raft.resolve("before-join");
         this.moving = raft.resolve("MOVING");
         this.joining = raft.resolve("JOINING");

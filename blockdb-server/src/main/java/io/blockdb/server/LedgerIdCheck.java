@@ -2,6 +2,7 @@ package io.blockdb.server;
 
 import io.blockdb.base.LedgerId;
 import io.blockdb.db.MemberFiles;
+import io.blockdb.db.format.DataDirectory;
 import io.blockdb.server.config.ClusterSettings;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.settings.DatabaseSettings;
@@ -40,6 +41,6 @@ final class LedgerIdCheck {
     private static boolean mayJoin(ServerConfig config, Path directory) {
         return !config.peers().isEmpty()
                 || config.get(ClusterSettings.JOIN).isPresent()
-                || (config.clustered() && Files.exists(directory.resolve("raft/PEER")));
+                || (config.clustered() && Files.exists(DataDirectory.memberMarkIn(directory)));
     }
 }

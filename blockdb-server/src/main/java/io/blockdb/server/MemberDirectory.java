@@ -1,6 +1,7 @@
 package io.blockdb.server;
 
 import io.blockdb.db.BlockDb;
+import io.blockdb.db.format.DataDirectory;
 import io.blockdb.io.DiskFileSystem;
 import io.blockdb.proof.ShardLayout;
 import io.blockdb.raft.recovery.PeerFile;
@@ -34,7 +35,7 @@ final class MemberDirectory {
         // Without this look, a single server would load classes of Raft.
         if (!config.peers().isEmpty()
                 || config.get(ClusterSettings.JOIN).isPresent()
-                || !Files.exists(directory.resolve("raft/PEER"))) {
+                || !Files.exists(DataDirectory.memberMarkIn(directory))) {
             return config;
         }
         boolean recovers =

@@ -95,7 +95,7 @@ public final class MemberFiles {
      * @param head the end of the ledger, with shards of shard 0
      */
     public static void keepHistory(Path root, @Nullable LedgerPoint head) throws IOException {
-        if (head != null && BreaksFile.read(DISK, root.resolve("raft")).isEmpty()) {
+        if (head != null && BreaksFile.read(DISK, DataDirectory.raftIn(root)).isEmpty()) {
             BreaksFile.add(DISK, root, Break.after(Break.Kind.CHOSEN, head, head.timestamp()));
         }
         request(root, Recovery.CHOSEN);
@@ -103,7 +103,7 @@ public final class MemberFiles {
 
     /** A server that meets another history prepares a break in {@code raft/}. Either choice loses writes, and makes it count. */
     private static void recordChoice(Path root) throws IOException {
-        for (Break prepared : BreaksFile.read(DISK, root.resolve("raft"))) {
+        for (Break prepared : BreaksFile.read(DISK, DataDirectory.raftIn(root))) {
             BreaksFile.add(DISK, root, prepared);
         }
     }
@@ -171,16 +171,16 @@ public final class MemberFiles {
                     DISK.move(root.resolve(name), part.resolve(name));
                 }
             }
-            if (!DISK.exists(part.resolve("raft"))) {
-                DISK.createDirectories(root.resolve("raft"));
-                DISK.move(root.resolve("raft"), part.resolve("raft"));
+            if (!DISK.exists(DataDirectory.raftIn(part))) {
+                DISK.createDirectories(DataDirectory.raftIn(root));
+                DISK.move(DataDirectory.raftIn(root), DataDirectory.raftIn(part));
             }
-            DISK.createDirectories(root.resolve("raft"));
+            DISK.createDirectories(DataDirectory.raftIn(root));
             // The mark of a member keeps writers out of both directories. A recovery fills in an empty one.
-            Path peer = part.resolve("raft/PEER");
+            Path peer = DataDirectory.memberMarkIn(part);
             byte[] id = read(peer);
             AtomicOutputFile.writeDurably(peer, id);
-            AtomicOutputFile.writeDurably(root.resolve("raft/PEER"), id);
+            AtomicOutputFile.writeDurably(DataDirectory.memberMarkIn(root), id);
             request(root, Recovery.REJOIN);
             DISK.syncDirectory(part);
             DISK.syncDirectory(root);

@@ -441,13 +441,6 @@ public final class Ledger implements AutoCloseable {
         return lookup.bodiesFrom(head, sequence, last);
     }
 
-    /** Reads the block at a location. */
-    public LedgerBlock blockAt(BlockPlace place) throws IOException {
-        try (Segment segment = pool.acquire(place.segment())) {
-            return new SegmentReader(segment, SegmentReader.SMALL_WINDOW).blockAt(place.offset());
-        }
-    }
-
     /**
      * Reads blocks in order, from a point up to the current head. {@link #damage} tells whether the ledger continues
      * there.

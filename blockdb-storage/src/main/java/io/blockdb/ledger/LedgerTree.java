@@ -75,7 +75,6 @@ public final class LedgerTree implements Closeable {
     private volatile TreeNodes nodes;
 
     private volatile @Nullable IOException failure;
-    private volatile @Nullable CorruptionException damage;
     /** Whether the files must be rebuilt. Written under {@link #recordLock}. */
     private volatile boolean discarded;
 
@@ -334,11 +333,6 @@ public final class LedgerTree implements Closeable {
         return failure;
     }
 
-    /** The last damage found in the tree's files, or null. */
-    public @Nullable CorruptionException damage() {
-        return damage;
-    }
-
     /** Number of blocks in the tree: the same as in the ledger, unless the tree is unavailable ({@link #failure}). */
     public long size() {
         return nodes.size();
@@ -369,16 +363,6 @@ public final class LedgerTree implements Closeable {
                 fail(e);
             }
         }
-    }
-
-    /**
-     * Root of the current tree.
-     *
-     * @throws IOException if the tree is unavailable ({@link #failure})
-     */
-    public Hash root() throws IOException {
-        checkUsable();
-        return newestRoot().hash;
     }
 
     private Root newestRoot() throws IOException {
@@ -425,19 +409,6 @@ public final class LedgerTree implements Closeable {
     }
 
     /**
-     * The hash of a block in the tree, verified.
-     *
-     * @throws IllegalArgumentException if there is no such block
-     * @throws CorruptionException if the tree's files are damaged
-     * @throws IOException if the tree is unavailable ({@link #failure})
-     */
-    public Hash leaf(long height) throws IOException {
-        long size = size();
-        checkedPath(height, size);
-        return nodes.leaf(height);
-    }
-
-    /**
      * The path that proves that the tree of the first {@code size} blocks contains the block with a height (RFC 9162,
      * 2.1.3).
      *
@@ -446,10 +417,6 @@ public final class LedgerTree implements Closeable {
      * @throws IOException if the tree is unavailable ({@link #failure})
      */
     public List<Hash> inclusionPath(long height, long size) throws IOException {
-        return checkedPath(height, size);
-    }
-
-    private List<Hash> checkedPath(long height, long size) throws IOException {
         Hash root = rootAt(size);
         if (height < 0 || height >= size) {
             throw new IllegalArgumentException("there is no block " + height + " among the first " + size);
@@ -531,7 +498,6 @@ public final class LedgerTree implements Closeable {
                         length,
                         "wrong hashes in the ledger tree: expected " + mismatch.expected() + " above them, found "
                                 + mismatch.found());
-        damage = found;
         if (!readOnly) {
             discard();
         }

@@ -4,15 +4,7 @@ package io.blockdb.locks;
 public final class LockLimitException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    private final int limit;
-
-    LockLimitException(String message, int limit) {
+    LockLimitException(String message) {
         super(message);
-        this.limit = limit;
-    }
-
-    /** How many locks are allowed. */
-    public int limit() {
-        return limit;
     }
 }

@@ -1,13 +1,11 @@
 package io.blockdb.locks;
 
-import io.blockdb.base.TableName;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The lock manager: shared and exclusive locks on keys and ranges of keys.
@@ -58,31 +56,8 @@ public final class LockTable {
     }
 
     /**
-     * Requests a lock on a key, whether the key exists or not. A request for what the owner has already is granted at
-     * once. An owner may have several requests that wait.
-     *
-     * @param key not copied, so nobody may change it
-     * @throws LockLimitException if there are too many locks
-     * @throws IllegalStateException if the owner has released its locks
-     */
-    public LockWait lock(LockOwner owner, TableName table, byte[] key, LockMode mode) {
-        return lock(owner, LockTarget.key(table, key), mode);
-    }
-
-    /**
-     * Requests a lock on all keys from {@code from}, inclusive, to {@code to}, exclusive, also on those that do not
-     * exist. Null means no bound.
-     *
-     * @throws LockLimitException if there are too many locks
-     * @throws IllegalStateException if the owner has released its locks
-     */
-    public LockWait lock(
-            LockOwner owner, TableName table, byte @Nullable [] from, byte @Nullable [] to, LockMode mode) {
-        return lock(owner, LockTarget.range(table, from, to), mode);
-    }
-
-    /**
-     * Requests a lock on a key or on a range, as the other methods of this name.
+     * Requests a lock on a key or on a range, whether the keys exist or not. A request for what the owner has already is
+     * granted at once. An owner may have several requests that wait.
      *
      * @throws LockLimitException if there are too many locks
      * @throws IllegalStateException if the owner has released its locks
@@ -130,11 +105,11 @@ public final class LockTable {
     private void checkLimits(LockOwner owner) {
         if (owner.requests >= limitOfOwner) {
             throw new LockLimitException(
-                    owner + " has " + owner.requests + " locks, and a transaction may have no more", limitOfOwner);
+                    owner + " has " + owner.requests + " locks, and a transaction may have no more");
         }
         if (count >= limitOfAll) {
             throw new LockLimitException(
-                    "there are " + count + " locks, and all transactions together may have no more", limitOfAll);
+                    "there are " + count + " locks, and all transactions together may have no more");
         }
     }
 

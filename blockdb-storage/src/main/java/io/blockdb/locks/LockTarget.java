@@ -26,7 +26,7 @@ public final class LockTarget implements Comparable<LockTarget> {
         this.hash = 31 * (31 * table.hashCode() + Arrays.hashCode(from)) + Arrays.hashCode(to);
     }
 
-    /** One key. */
+    /** One key. It is not copied, so nobody may change it. */
     public static LockTarget key(TableName table, byte[] key) {
         return new LockTarget(table, key, null, false);
     }
@@ -49,11 +49,6 @@ public final class LockTarget implements Comparable<LockTarget> {
     /** The key; of a range its lower bound, inclusive, or null for none. */
     public byte @Nullable [] from() {
         return from;
-    }
-
-    /** The upper bound of a range, exclusive, or null for none; null for a single key. */
-    public byte @Nullable [] to() {
-        return to;
     }
 
     /** Whether this is a range that has no keys. */

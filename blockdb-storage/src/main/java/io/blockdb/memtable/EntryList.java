@@ -301,14 +301,6 @@ final class EntryList {
                 : arena.slabOf(node)[Arena.indexOf(node) + (word == 0 ? 0 : KEY_REST - 1 + word)] ^ Long.MIN_VALUE;
     }
 
-    /** A copy of a node's key. */
-    byte[] key(int node) {
-        int length = keyLength(node);
-        byte[] words = new byte[KeyAsLongs.count(length) << 3];
-        copyKey(node, words);
-        return Arrays.copyOf(words, length);
-    }
-
     /** The node after {@code node}, or {@link #NONE}. Any thread may call this. */
     int next(int node) {
         return (int) (long) WORDS.getAcquire(arena.slabOf(node), Arena.indexOf(node) + LINK);

@@ -123,10 +123,6 @@ public final class SegmentFile implements UncachedFile {
         }
     }
 
-    public boolean isThin() {
-        return current.layout instanceof ThinFormat;
-    }
-
     public boolean isPacked() {
         return current.layout instanceof PackedFile;
     }

@@ -41,7 +41,6 @@ public final class Sstable implements Closeable {
     /** For the pages of point reads that the cache does not admit. */
     private static final ThreadLocal<PageBuffer> BUFFERS = ThreadLocal.withInitial(PageBuffer::new);
 
-    private final FileSystem fileSystem;
     private final Path path;
     private final MappedFile map;
     private final PageCache cache;
@@ -56,9 +55,7 @@ public final class Sstable implements Closeable {
     /** Number of sampled keys in a row that have passed the filter. A race can only falsify this hint. */
     private int passes;
 
-    private Sstable(FileSystem fileSystem, Path path, long fileNumber, MappedFile map, PageCache cache)
-            throws IOException {
-        this.fileSystem = fileSystem;
+    private Sstable(Path path, long fileNumber, MappedFile map, PageCache cache) throws IOException {
         this.path = path;
         this.map = map;
         this.cache = cache;
@@ -93,7 +90,7 @@ public final class Sstable implements Closeable {
         MappedFile map = MappedFile.open(fileSystem, path, maps);
         boolean opened = false;
         try {
-            Sstable table = read(fileSystem, path, fileNumber, map, cache);
+            Sstable table = read(path, fileNumber, map, cache);
             opened = true;
             return table;
         } finally {
@@ -103,11 +100,10 @@ public final class Sstable implements Closeable {
         }
     }
 
-    private static Sstable read(FileSystem fileSystem, Path path, long fileNumber, MappedFile map, PageCache cache)
-            throws IOException {
+    private static Sstable read(Path path, long fileNumber, MappedFile map, PageCache cache) throws IOException {
         try {
             try {
-                return new Sstable(fileSystem, path, fileNumber, map, cache);
+                return new Sstable(path, fileNumber, map, cache);
             } catch (CorruptionException e) {
                 enterRuntime();
                 throw e;
@@ -286,18 +282,9 @@ public final class Sstable implements Closeable {
     }
 
     /**
-     * Reads every byte of the file with positional reads. Checks every checksum, that there are no gaps between frames,
-     * the order, the separators and the counts, and that the filter contains each key. Needs memory for the filter, and
-     * does not use the page cache.
-     *
-     * @throws CorruptionException at the first problem
-     */
-    public void verify() throws IOException {
-        verify(fileSystem.openUncached(path), path, fileNumber(), SstableSink.NONE);
-    }
-
-    /**
-     * Reads a whole file and verifies it, without the page cache. Closes the file.
+     * Reads every byte of a file, without the page cache, and closes it. Checks every checksum, that there are no gaps
+     * between frames, the order, the separators and the counts, and that the filter contains each key. Needs memory for
+     * the filter.
      *
      * @param path names the file in messages
      * @param sink receives the entries, including those before any damage

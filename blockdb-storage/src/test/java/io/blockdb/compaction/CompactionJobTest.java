@@ -13,6 +13,7 @@ import io.blockdb.sstable.PageCache;
 import io.blockdb.sstable.Sstable;
 import io.blockdb.sstable.SstableFormat;
 import io.blockdb.sstable.SstableOptions;
+import io.blockdb.sstable.SstableSink;
 import io.blockdb.sstable.SstableWriter;
 import io.blockdb.testing.Seed;
 import java.io.IOException;
@@ -237,7 +238,8 @@ final class CompactionJobTest {
     private List<String> read(List<SstableInfo> infos) throws IOException {
         List<String> found = new ArrayList<>();
         for (SstableInfo info : infos) {
-            table(info.fileNumber()).verify();
+            Path path = SstableFormat.path(DATABASE, info.fileNumber());
+            Sstable.verify(files.openUncached(path), path, info.fileNumber(), SstableSink.NONE);
             try (EntryCursor cursor = table(info.fileNumber()).cursor()) {
                 for (boolean more = cursor.first(); more; more = cursor.next()) {
                     String key = text(cursor.keyArray(), cursor.keyOffset(), cursor.keyLength());

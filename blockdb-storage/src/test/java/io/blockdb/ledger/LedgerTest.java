@@ -133,7 +133,7 @@ class LedgerTest {
             entries.add(fixture.entry("large", 3000, false, true));
             entries.add(fixture.entry("salted", 0, true, false));
             Ledger.AppendResult appended = fixture.append(ledger, entries);
-            LedgerBlock block = ledger.blockAt(appended.place());
+            LedgerBlock block = ledger.blockAtHeight(appended.header().height());
             for (int i = 0; i < entries.size(); i++) {
                 ValueLocation place = ledger.appendedValuePlace(appended, i, entries.get(i));
                 assertEquals(block.valuePlace(i), place);
@@ -270,11 +270,15 @@ class LedgerTest {
                 dull.add(fixture.entry("k" + i, 90, false, true));
                 noise.add(fixture.entry("k" + i, 90, false, false));
             }
-            int shrunk = ledger.blockAt(fixture.append(ledger, dull).place()).frameLength();
-            int stored = ledger.blockAt(fixture.append(ledger, noise).place()).frameLength();
+            int shrunk = ledger.blockAtHeight(
+                            fixture.append(ledger, dull).header().height())
+                    .frameLength();
+            int stored = ledger.blockAtHeight(
+                            fixture.append(ledger, noise).header().height())
+                    .frameLength();
             assertTrue(stored - shrunk > 4000, shrunk + " and " + stored);
             Ledger.AppendResult large = fixture.append(ledger, List.of(fixture.entry("large", 100_000, true, true)));
-            assertTrue(ledger.blockAt(large.place()).frameLength() < 2000);
+            assertTrue(ledger.blockAtHeight(large.header().height()).frameLength() < 2000);
             fixture.check(ledger);
         }
     }

@@ -2,7 +2,6 @@ package io.blockdb.ledger;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -50,7 +49,8 @@ class LedgerTreeTest {
     void everySizeUpToSixHundred() throws IOException {
         MemoryFileSystem files = LedgerFixture.newFileSystem();
         try (Ledger ledger = fixture.open(files, 1 << 20)) {
-            assertEquals(MerkleTree.EMPTY_ROOT, ledger.tree().root());
+            assertEquals(
+                    MerkleTree.EMPTY_ROOT, ledger.tree().rootAt(ledger.tree().size()));
             for (int size = 1; size <= 600; size++) {
                 append(ledger, 1);
                 fixture.checkTree(ledger.tree(), 3);
@@ -208,15 +208,17 @@ class LedgerTreeTest {
             for (int height = 0; height < 700; height++) {
                 try {
                     Hash leaf = fixture.blocks.get(height).header().hash();
-                    assertEquals(leaf, ledger.tree().leaf(height));
                     InclusionProof proof =
                             new InclusionProof(height, 700, ledger.tree().inclusionPath(height, 700));
-                    assertTrue(proof.proves(leaf, ledger.tree().root()), what);
+                    assertTrue(
+                            proof.proves(
+                                    leaf, ledger.tree().rootAt(ledger.tree().size())),
+                            what);
                 } catch (CorruptionException e) {
                     found = true;
                     assertEquals("tree/" + path.getFileName(), e.file(), e.getMessage());
                     assertTrue(e.offset() <= offset && offset < e.offset() + e.length(), what + ": " + e.getMessage());
-                    assertSame(e, ledger.tree().damage());
+                    assertTrue(ledger.tree().needsRepair(), what);
                 }
             }
         }
@@ -351,8 +353,8 @@ class LedgerTreeTest {
                     operation == MemoryFileSystem.Operation.CREATE && path.startsWith(LedgerFixture.TREE));
             append(ledger, 100);
             files.clearFaults();
-            IOException refused =
-                    assertThrows(IOException.class, () -> ledger.tree().root());
+            IOException refused = assertThrows(
+                    IOException.class, () -> ledger.tree().rootAt(ledger.tree().size()));
             assertTrue(refused.getMessage().contains("injected"), refused.getMessage());
             assertThrows(IOException.class, () -> ledger.tree().inclusionPath(3, 100));
             append(ledger, 100);
@@ -380,7 +382,7 @@ class LedgerTreeTest {
                             Hash root = ledger.tree().rootAt(size);
                             int height = chance.nextInt(size);
                             List<Hash> path = ledger.tree().inclusionPath(height, size);
-                            Hash leaf = ledger.tree().leaf(height);
+                            Hash leaf = ledger.blockAtHeight(height).header().hash();
                             assertTrue(new InclusionProof(height, size, path).proves(leaf, root));
                             ledger.tree().consistencyPath(height, size);
                         } while (!done.get());

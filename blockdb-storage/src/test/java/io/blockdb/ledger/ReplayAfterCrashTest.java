@@ -63,7 +63,7 @@ class ReplayAfterCrashTest {
             if (replayed) {
                 replay(ledger);
             }
-            return ledger.head() + " " + ledger.tree().root() + " " + ledger.recoveryNotes();
+            return ledger.head() + " " + ledger.tree().rootAt(ledger.tree().size()) + " " + ledger.recoveryNotes();
         } catch (CorruptionException e) {
             return "damaged";
         }

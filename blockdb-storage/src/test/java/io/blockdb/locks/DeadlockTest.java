@@ -28,11 +28,11 @@ final class DeadlockTest {
     }
 
     private LockWait lock(LockOwner owner, String key, LockMode mode) {
-        return locks.lock(owner, TABLE, key(key), mode);
+        return locks.lock(owner, LockTarget.key(TABLE, key(key)), mode);
     }
 
     private LockWait range(LockOwner owner, String from, String to, LockMode mode) {
-        return locks.lock(owner, TABLE, key(from), key(to), mode);
+        return locks.lock(owner, LockTarget.range(TABLE, key(from), key(to)), mode);
     }
 
     private static boolean granted(LockWait wait) {

@@ -65,8 +65,11 @@ final class LockModel {
         int from = Integer.numberOfTrailingZeros(keys);
         int to = Integer.SIZE - Integer.numberOfLeadingZeros(keys);
         return to == from + 1
-                ? locks.lock(owner, TABLE, key(from), mode)
-                : locks.lock(owner, TABLE, from == 0 ? null : key(from), to == KEYS ? null : key(to), mode);
+                ? locks.lock(owner, LockTarget.key(TABLE, key(from)), mode)
+                : locks.lock(
+                        owner,
+                        LockTarget.range(TABLE, from == 0 ? null : key(from), to == KEYS ? null : key(to)),
+                        mode);
     }
 
     /** The keys one by one. */

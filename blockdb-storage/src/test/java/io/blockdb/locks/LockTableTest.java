@@ -33,11 +33,12 @@ final class LockTableTest {
     }
 
     private LockWait lock(LockOwner owner, String key, LockMode mode) {
-        return locks.lock(owner, TABLE, key(key), mode);
+        return locks.lock(owner, LockTarget.key(TABLE, key(key)), mode);
     }
 
     private LockWait range(LockOwner owner, String from, String to, LockMode mode) {
-        return locks.lock(owner, TABLE, from == null ? null : key(from), to == null ? null : key(to), mode);
+        return locks.lock(
+                owner, LockTarget.range(TABLE, from == null ? null : key(from), to == null ? null : key(to)), mode);
     }
 
     private LockWait write(String... keys) {
@@ -66,8 +67,9 @@ final class LockTableTest {
     void tablesAndKeysAreSeparate() {
         assertTrue(lock(ann, "a", EXCLUSIVE).isImmediate());
         assertTrue(lock(bob, "b", EXCLUSIVE).isImmediate());
-        assertTrue(locks.lock(bob, OTHER, key("a"), EXCLUSIVE).isImmediate());
-        assertTrue(locks.lock(bob, OTHER, null, null, EXCLUSIVE).isImmediate());
+        assertTrue(locks.lock(bob, LockTarget.key(OTHER, key("a")), EXCLUSIVE).isImmediate());
+        assertTrue(
+                locks.lock(bob, LockTarget.range(OTHER, null, null), EXCLUSIVE).isImmediate());
     }
 
     @Test
@@ -216,30 +218,30 @@ final class LockTableTest {
     void aTransactionHasALimit() {
         LockTable few = new LockTable(2, 100);
         LockOwner owner = few.begin(1, "greedy");
-        few.lock(owner, TABLE, key("a"), SHARED);
-        few.lock(owner, TABLE, key("b"), SHARED);
+        few.lock(owner, LockTarget.key(TABLE, key("a")), SHARED);
+        few.lock(owner, LockTarget.key(TABLE, key("b")), SHARED);
         LockLimitException refused =
-                assertThrows(LockLimitException.class, () -> few.lock(owner, TABLE, key("c"), SHARED));
-        assertEquals(2, refused.limit());
+                assertThrows(LockLimitException.class, () -> few.lock(owner, LockTarget.key(TABLE, key("c")), SHARED));
+        assertTrue(refused.getMessage().contains("has 2 locks"), refused.getMessage());
         assertTrue(refused.getMessage().contains("greedy"), refused.getMessage());
-        assertTrue(few.lock(owner, TABLE, key("a"), SHARED).isImmediate(), "it has this lock already");
-        assertTrue(few.lock(few.begin(2, "other"), TABLE, key("c"), EXCLUSIVE).isImmediate());
+        assertTrue(few.lock(owner, LockTarget.key(TABLE, key("a")), SHARED).isImmediate(), "it has this lock already");
+        assertTrue(few.lock(few.begin(2, "other"), LockTarget.key(TABLE, key("c")), EXCLUSIVE)
+                .isImmediate());
     }
 
     @Test
     void allTransactionsTogetherHaveALimit() {
         LockTable few = new LockTable(3, 3);
         LockOwner first = few.begin(1, "first");
-        few.lock(first, TABLE, key("a"), SHARED);
-        few.lock(first, TABLE, key("b"), SHARED);
+        few.lock(first, LockTarget.key(TABLE, key("a")), SHARED);
+        few.lock(first, LockTarget.key(TABLE, key("b")), SHARED);
         LockOwner second = few.begin(2, "second");
-        LockWait waiting = few.lock(second, TABLE, key("a"), EXCLUSIVE);
-        assertEquals(
-                3,
-                assertThrows(LockLimitException.class, () -> few.lock(second, TABLE, key("c"), SHARED))
-                        .limit());
+        LockWait waiting = few.lock(second, LockTarget.key(TABLE, key("a")), EXCLUSIVE);
+        LockLimitException refused =
+                assertThrows(LockLimitException.class, () -> few.lock(second, LockTarget.key(TABLE, key("c")), SHARED));
+        assertTrue(refused.getMessage().contains("are 3 locks"), refused.getMessage());
         assertTrue(waiting.cancel());
-        assertTrue(few.lock(second, TABLE, key("c"), SHARED).isImmediate());
+        assertTrue(few.lock(second, LockTarget.key(TABLE, key("c")), SHARED).isImmediate());
     }
 
     @Test

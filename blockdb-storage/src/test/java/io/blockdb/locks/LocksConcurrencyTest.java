@@ -82,15 +82,16 @@ final class LocksConcurrencyTest {
             LockOwner owner = locks.begin(age, "transaction " + age);
             try {
                 if (kind == 0) {
-                    await(locks.lock(owner, TABLE, null, null, LockMode.SHARED));
+                    await(locks.lock(owner, LockTarget.range(TABLE, null, null), LockMode.SHARED));
                     assertEquals(0, sum());
                 } else if (kind == 1) {
                     await(locks.awaitUnlocked(
                             List.of(LockTarget.key(TABLE, key(from)), LockTarget.key(TABLE, key(to)))));
                 } else {
-                    await(locks.lock(owner, TABLE, key(from), kind < 5 ? LockMode.SHARED : LockMode.EXCLUSIVE));
-                    await(locks.lock(owner, TABLE, key(to), LockMode.EXCLUSIVE));
-                    await(locks.lock(owner, TABLE, key(from), LockMode.EXCLUSIVE));
+                    await(locks.lock(
+                            owner, LockTarget.key(TABLE, key(from)), kind < 5 ? LockMode.SHARED : LockMode.EXCLUSIVE));
+                    await(locks.lock(owner, LockTarget.key(TABLE, key(to)), LockMode.EXCLUSIVE));
+                    await(locks.lock(owner, LockTarget.key(TABLE, key(from)), LockMode.EXCLUSIVE));
                     balances[from]--;
                     balances[to]++;
                 }
@@ -119,8 +120,8 @@ final class LocksConcurrencyTest {
             for (int round = 0; round < 2000; round++) {
                 LockOwner holder = locks.begin(1, "holder");
                 LockOwner waiter = locks.begin(2, "waiter");
-                locks.lock(holder, TABLE, key(1), LockMode.EXCLUSIVE);
-                LockWait wait = locks.lock(waiter, TABLE, key(1), LockMode.EXCLUSIVE);
+                locks.lock(holder, LockTarget.key(TABLE, key(1)), LockMode.EXCLUSIVE);
+                LockWait wait = locks.lock(waiter, LockTarget.key(TABLE, key(1)), LockMode.EXCLUSIVE);
                 Future<?> release = executor.submit(() -> locks.releaseAll(holder));
                 boolean cancelled = wait.cancel();
                 release.get();

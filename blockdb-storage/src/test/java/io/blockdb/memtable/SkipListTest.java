@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.blockdb.testing.Seed;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
@@ -47,9 +48,17 @@ class SkipListTest {
         int entry = list.first();
         for (int number = 0; number < KEYS; number++, entry = list.next(entry)) {
             byte[] after = key(2 * number + 1);
-            assertArrayEquals(key(2 * number), list.key(entry));
+            assertArrayEquals(key(2 * number), keyOf(list, entry));
             assertEquals(entry, list.before(after, after.length, Long.MAX_VALUE));
         }
         assertEquals(EntryList.NONE, entry);
+    }
+
+    /** A copy of a node's key. */
+    private static byte[] keyOf(EntryList list, int node) {
+        int length = list.keyLength(node);
+        byte[] words = new byte[KeyAsLongs.count(length) << 3];
+        list.copyKey(node, words);
+        return Arrays.copyOf(words, length);
     }
 }

@@ -56,7 +56,7 @@ final class SstableGoldenTest {
             Oracle oracle = content();
             try (Sstable table = Sstable.open(files, FILE, 42, new PageCache(1 << 20));
                     EntryCursor cursor = table.cursor()) {
-                table.verify();
+                Sstable.verify(files.openUncached(FILE), FILE, 42, SstableSink.NONE);
                 assertEquals(oracle.entries.size(), table.summary().entries());
                 boolean at = cursor.first();
                 for (Map.Entry<Oracle.At, byte[]> entry : oracle.entries.entrySet()) {

@@ -71,7 +71,7 @@ final class SstableTest {
                     checkCursor(random, oracle.of(name), cursor);
                 }
             }
-            table.verify();
+            Sstable.verify(files.openUncached(path), path, 7, SstableSink.NONE);
         }
     }
 
@@ -205,7 +205,7 @@ final class SstableTest {
             assertTrue(
                     table.root().bytes().length < 8192,
                     () -> "root of " + table.root().bytes().length);
-            table.verify();
+            Sstable.verify(files.openUncached(FILE), FILE, 7, SstableSink.NONE);
         }
     }
 

@@ -88,7 +88,7 @@ final class SstableWriterTest {
         files.syncDirectory(FILE.getParent());
         MemoryFileSystem after = files.crashClone(MemoryFileSystem.UnsyncedPolicy.DROP_ALL, random);
         try (Sstable table = Sstable.open(after, FILE, 3, new PageCache(0))) {
-            table.verify();
+            Sstable.verify(after.openUncached(FILE), FILE, 3, SstableSink.NONE);
             assertEquals(oracle.entries.size(), table.summary().entries());
         }
     }

@@ -46,7 +46,7 @@ public class LocksBenchmark {
         keys = Entries.shuffledKeys();
         LockOwner other = locks.begin(0, "other");
         for (int i = 0; i < others; i++) {
-            locks.lock(other, table, keys[i], LockMode.EXCLUSIVE);
+            locks.lock(other, LockTarget.key(table, keys[i]), LockMode.EXCLUSIVE);
             map.put(LockTarget.key(table, keys[i]), this);
         }
         next = others;
@@ -61,7 +61,7 @@ public class LocksBenchmark {
     @Benchmark
     public void lockAndRelease() {
         LockOwner owner = locks.begin(1, "owner");
-        locks.lock(owner, table, nextKey(), LockMode.EXCLUSIVE);
+        locks.lock(owner, LockTarget.key(table, nextKey()), LockMode.EXCLUSIVE);
         locks.releaseAll(owner);
     }
 

@@ -20,6 +20,7 @@ import io.blockdb.db.RestoreReport;
 import io.blockdb.db.RestoreRequest;
 import io.blockdb.db.RestoreResult;
 import io.blockdb.db.copies.BackupEnd;
+import io.blockdb.db.format.DataDirectory;
 import io.blockdb.proof.CheckpointVerifier;
 import io.blockdb.proof.keys.KeyList;
 import io.blockdb.service.SavedThefts;
@@ -295,7 +296,7 @@ public final class RestoreCommand extends SentenceCommand {
                                             ? ", and new blocks record the lost values"
                                             : ", and the backup may have later ones")
                             + ". So the database is read-only. To write to it, which forks the ledger, delete "
-                            + Text.printable(directory.resolve("PAST").toString()));
+                            + Text.printable(DataDirectory.pastMarkIn(directory).toString()));
         } else {
             warnOfFork(newest);
         }

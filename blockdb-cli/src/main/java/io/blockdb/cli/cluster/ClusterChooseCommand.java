@@ -6,6 +6,7 @@ import io.blockdb.cli.output.ExitCode;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.MemberFiles;
 import io.blockdb.db.copies.BackupEnd;
+import io.blockdb.db.format.DataDirectory;
 import io.blockdb.text.Text;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
@@ -52,7 +53,7 @@ final class ClusterChooseCommand extends BaseCommand {
         if (own == other) {
             throw new UsageException("say which history goes on: give either --this or --other");
         }
-        if (!Files.exists(directory.resolve("raft"))
+        if (!Files.exists(DataDirectory.raftIn(directory))
                 && !MemberFiles.namesMembers(directory)
                 && !MemberFiles.isHalfMoved(directory)) {
             throw new UsageException(directory + " does not come from a cluster, so there is nothing to choose");
@@ -85,7 +86,7 @@ final class ClusterChooseCommand extends BaseCommand {
     private void keep(Path directory) throws IOException {
         BlockDb locked = BlockDb.open(directory, ClusterRecoverCommand.UNCHANGED);
         try (locked) {
-            Files.createDirectories(directory.resolve("raft"));
+            Files.createDirectories(DataDirectory.raftIn(directory));
             MemberFiles.keepHistory(directory, locked.engine().head());
         }
         out().line("Stop the servers with the other history, and run 'cluster choose --other' on each.");

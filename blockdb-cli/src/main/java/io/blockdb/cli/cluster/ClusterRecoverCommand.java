@@ -10,6 +10,7 @@ import io.blockdb.db.MemberFiles;
 import io.blockdb.db.MemberFiles.Recovery;
 import io.blockdb.db.NoDatabaseException;
 import io.blockdb.db.Options;
+import io.blockdb.db.format.DataDirectory;
 import io.blockdb.proof.ShardLayout;
 import io.blockdb.text.Text;
 import io.blockdb.text.UsageException;
@@ -74,7 +75,7 @@ final class ClusterRecoverCommand extends BaseCommand {
         if (alone && rejoin) {
             throw new UsageException("--alone forms a new cluster, and --rejoin joins the old one: give only one");
         }
-        if (!Files.exists(directory.resolve("raft/PEER"))) {
+        if (!Files.exists(DataDirectory.memberMarkIn(directory))) {
             throw new UsageException(
                     directory + " is not the data directory of a member of a cluster, so there is nothing"
                             + " to recover. Start it with --peers to form a cluster");

@@ -5,6 +5,7 @@ import io.blockdb.db.BlockDb;
 import io.blockdb.db.LedgerKey;
 import io.blockdb.db.MemberFiles;
 import io.blockdb.db.Options;
+import io.blockdb.db.format.DataDirectory;
 import io.blockdb.proof.CheckpointVerifier.KeyEnd;
 import io.blockdb.service.SavedKeys;
 import io.blockdb.text.UsageException;
@@ -52,14 +53,14 @@ record ExistingDatabase(
 
     private static void requireSingleServer(Path directory, BlockDb db) throws IOException {
         String expected = "--database: expected the database of a single server, but " + directory;
-        if (Files.exists(directory.resolve("raft/PEER")) || db.shard().layout() != null) {
+        if (Files.exists(DataDirectory.memberMarkIn(directory)) || db.shard().layout() != null) {
             throw new UsageException(expected + " belongs to a cluster or has shards. Add [tls] and [auth] to its"
                     + " present settings, as docs/reference/settings.md and docs/operate/auth.md say");
         }
-        if (Files.exists(directory.resolve("BACKUP"))) {
+        if (Files.exists(DataDirectory.backupMarkIn(directory))) {
             throw new UsageException(expected + " is a backup. Run 'restore', and name the restored directory");
         }
-        if (MemberFiles.isDetached(directory) || Files.exists(directory.resolve("PAST"))) {
+        if (MemberFiles.isDetached(directory) || Files.exists(DataDirectory.pastMarkIn(directory))) {
             throw new UsageException(expected + " was restored for a trial, or to the past. Name the original, or"
                     + " restore the whole backup without --detached");
         }

@@ -11,6 +11,7 @@ import io.blockdb.cli.output.ExitCode;
 import io.blockdb.client.wire.ApiProblem;
 import io.blockdb.client.wire.CallException;
 import io.blockdb.db.LedgerKey;
+import io.blockdb.db.format.DataDirectory;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.CheckpointVerifier.KeyEnd;
 import io.blockdb.proof.MalformedException;
@@ -124,7 +125,7 @@ public final class KeyListCommand extends BaseCommand {
     /** Tries to record a theft, and says how that has ended. Verifiers need the list at once, so a failure is no error. */
     private String record(LedgerKey key, @Nullable Checkpoint kept) throws IOException {
         Path directory = database().directory();
-        if (directory != null && Files.exists(directory.resolve("BACKUP"))) {
+        if (directory != null && Files.exists(DataDirectory.backupMarkIn(directory))) {
             return notRecorded(directory + " is a backup");
         }
         try {

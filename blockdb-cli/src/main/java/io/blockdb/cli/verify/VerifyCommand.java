@@ -21,6 +21,7 @@ import io.blockdb.db.VerifyProgress;
 import io.blockdb.db.VerifyReport;
 import io.blockdb.db.VerifyReport.Failure;
 import io.blockdb.db.VerifyScope;
+import io.blockdb.db.format.DataDirectory;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.SavedText;
@@ -40,7 +41,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -221,7 +221,8 @@ public final class VerifyCommand extends SentenceCommand {
         }
         Path directory = database().directory();
         if (directory != null
-                && Stream.of("BACKUP", "CHECKPOINT").map(directory::resolve).anyMatch(Files::exists)) {
+                && (Files.exists(DataDirectory.backupMarkIn(directory))
+                        || Files.exists(directory.resolve("CHECKPOINT")))) {
             messages().note("only a trial with 'restore --detached' checks all files of a backup");
         }
     }

@@ -105,17 +105,6 @@ public final class JsonText {
         }
     }
 
-    /** The text of a JSON string or number; otherwise null. */
-    static @Nullable String scalar(@Nullable String json) throws IOException {
-        if (json == null) {
-            return null;
-        }
-        try (JsonParser parser = JSON.createParser(json)) {
-            JsonToken token = parser.nextToken();
-            return token == JsonToken.VALUE_STRING || token.isNumeric() ? parser.getText() : null;
-        }
-    }
-
     public static void writeStrings(JsonGenerator json, String field, List<String> texts) throws IOException {
         json.writeFieldName(field);
         json.writeArray(texts.toArray(String[]::new), 0, texts.size());

@@ -4,11 +4,9 @@ import io.blockdb.base.LedgerId;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Options;
 import io.blockdb.raft.clock.AgreedClock;
-import io.blockdb.raft.tls.ClusterSecret;
 import io.blockdb.raft.tls.MemberCredentials;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -66,56 +64,6 @@ public record MemberConfig(
         return (AgreedClock) options.environment().clock();
     }
 
-    /** A member without a secret, which listens on the loopback address only. */
-    public MemberConfig(
-            String nodeId,
-            String host,
-            int raftPort,
-            String raftAddress,
-            String httpAddress,
-            List<String> peers,
-            boolean join,
-            Duration electionTimeout,
-            Path directory,
-            Options options) {
-        this(
-                nodeId,
-                host,
-                raftPort,
-                raftAddress,
-                httpAddress,
-                peers,
-                join,
-                MemberTimeouts.of(electionTimeout),
-                directory,
-                options,
-                null,
-                false,
-                "",
-                null,
-                FounderCheck.NONE);
-    }
-
-    /** The same member with a secret. */
-    public MemberConfig withSecret(ClusterSecret value) {
-        return new MemberConfig(
-                nodeId,
-                host,
-                raftPort,
-                raftAddress,
-                httpAddress,
-                peers,
-                join,
-                times,
-                directory,
-                options,
-                value,
-                open,
-                policy,
-                ledgerId,
-                founderCheck);
-    }
-
     /** The same member with another database. */
     public MemberConfig at(Path data, Options how) {
         return new MemberConfig(
@@ -129,26 +77,6 @@ public record MemberConfig(
                 times,
                 data,
                 how,
-                credentials,
-                open,
-                policy,
-                ledgerId,
-                founderCheck);
-    }
-
-    /** The same member with other times. */
-    public MemberConfig withTimes(MemberTimeouts value) {
-        return new MemberConfig(
-                nodeId,
-                host,
-                raftPort,
-                raftAddress,
-                httpAddress,
-                peers,
-                join,
-                value,
-                directory,
-                options,
                 credentials,
                 open,
                 policy,

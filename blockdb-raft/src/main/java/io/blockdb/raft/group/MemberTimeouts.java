@@ -17,9 +17,4 @@ public record MemberTimeouts(Duration heartbeat, Duration election, Duration max
             throw new IllegalArgumentException("the heartbeat must be at most half of the election timeout");
         }
     }
-
-    /** The usual times for an election timeout. */
-    public static MemberTimeouts of(Duration election) {
-        return new MemberTimeouts(election.dividedBy(2), election, Duration.ofSeconds(1), Duration.ofSeconds(20));
-    }
 }

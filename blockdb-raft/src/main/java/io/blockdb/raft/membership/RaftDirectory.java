@@ -3,6 +3,7 @@ package io.blockdb.raft.membership;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.db.MemberFiles.Recovery;
+import io.blockdb.db.format.DataDirectory;
 import io.blockdb.io.FileSystem;
 import io.blockdb.raft.calls.MemberIntent;
 import io.blockdb.raft.group.MemberCalls;
@@ -81,7 +82,7 @@ public final class RaftDirectory {
         this.config = config;
         this.calls = calls;
         this.disk = config.options().environment().fileSystem();
-        this.directory = config.directory().resolve("raft");
+        this.directory = DataDirectory.raftIn(config.directory());
         this.groups = directory.resolve("groups");
         this.peerFile = PeerFile.path(config.directory());
     }

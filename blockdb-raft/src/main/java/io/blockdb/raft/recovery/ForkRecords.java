@@ -3,6 +3,7 @@ package io.blockdb.raft.recovery;
 import io.blockdb.db.LedgerFork;
 import io.blockdb.db.format.Break;
 import io.blockdb.db.format.BreaksFile;
+import io.blockdb.db.format.DataDirectory;
 import io.blockdb.io.DiskFileSystem;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -42,7 +43,7 @@ public final class ForkRecords {
 
     /** Keeps the break that {@code cluster choose} records if it ends the fork. */
     public synchronized void prepare(Break choice) throws IOException {
-        BreaksFile.add(new DiskFileSystem(), dataDirectory.resolve("raft"), choice);
+        BreaksFile.add(new DiskFileSystem(), DataDirectory.raftIn(dataDirectory), choice);
     }
 
     public boolean has(int shard) {
@@ -54,7 +55,7 @@ public final class ForkRecords {
         if (forks.remove(shard) != null) {
             LedgerFork.delete(dataDirectory, shard);
             if (forks.isEmpty()) {
-                BreaksFile.write(new DiskFileSystem(), dataDirectory.resolve("raft"), List.of());
+                BreaksFile.write(new DiskFileSystem(), DataDirectory.raftIn(dataDirectory), List.of());
             }
         }
     }

@@ -2,6 +2,7 @@ package io.blockdb.raft.recovery;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.blockdb.db.format.DataDirectory;
 import io.blockdb.io.Environment;
 import io.blockdb.io.FileSystem;
 import io.blockdb.raft.calls.Voter;
@@ -22,8 +23,6 @@ import org.jspecify.annotations.Nullable;
  * @param raftAddress host and port; empty if the file does not have them
  */
 public record PeerFile(String peerId, String raftAddress) {
-    private static final String NAME = "PEER";
-
     /** A member with a new id. */
     public static PeerFile generate(String nodeId, String raftAddress, Environment environment) {
         byte[] random = new byte[Integer.BYTES];
@@ -45,13 +44,14 @@ public record PeerFile(String peerId, String raftAddress) {
         String id = lines.isEmpty() ? "" : lines.get(0).strip();
         if (!id.contains("~")) {
             throw LogFiles.unusable(
-                    dataDirectory.resolve("raft"), new IOException(file + " does not begin with this member's id"));
+                    DataDirectory.raftIn(dataDirectory),
+                    new IOException(file + " does not begin with this member's id"));
         }
         return new PeerFile(id, lines.size() < 2 ? "" : lines.get(1).strip());
     }
 
     public static Path path(Path dataDirectory) {
-        return dataDirectory.resolve("raft").resolve(NAME);
+        return DataDirectory.memberMarkIn(dataDirectory);
     }
 
     public void write(FileSystem disk, Path dataDirectory) throws IOException {

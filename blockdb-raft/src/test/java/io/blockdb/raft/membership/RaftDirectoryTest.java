@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.blockdb.db.Options;
 import io.blockdb.io.Environment;
 import io.blockdb.io.MemoryFileSystem;
-import io.blockdb.raft.group.MemberConfig;
+import io.blockdb.raft.group.MemberConfigs;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -38,7 +38,7 @@ final class RaftDirectoryTest {
         }
         Options options = Options.defaults().withEnvironment(new Environment(disk, () -> 0, new Random(0)::nextBytes));
         return new RaftDirectory(
-                new MemberConfig(
+                MemberConfigs.of(
                         "a", "", 0, "a:1", "", List.of(), false, Duration.ofSeconds(1), RAFT.getParent(), options),
                 null);
     }

@@ -4,6 +4,7 @@ import io.blockdb.db.Options;
 import io.blockdb.io.DiskFileSystem;
 import io.blockdb.raft.RaftMember;
 import io.blockdb.raft.group.MemberConfig;
+import io.blockdb.raft.group.MemberConfigs;
 import io.blockdb.raft.group.MemberTimeouts;
 import io.blockdb.raft.recovery.PeerFile;
 import io.blockdb.testing.Ports;
@@ -139,7 +140,8 @@ final class Node {
             List<String> peers = cluster.founders();
             then(() -> {
                 cluster.trace.add(this + " starts");
-                MemberConfig config = new MemberConfig(
+                MemberConfig config = MemberConfigs.withTimes(
+                        MemberConfigs.of(
                                 name,
                                 "127.0.0.1",
                                 port,
@@ -149,8 +151,8 @@ final class Node {
                                 joins,
                                 TIMES.election(),
                                 found.root,
-                                OPTIONS)
-                        .withTimes(TIMES);
+                                OPTIONS),
+                        TIMES);
                 Incarnation next = new Incarnation(this, found);
                 incarnation = next;
                 if (next.isAlive()) {

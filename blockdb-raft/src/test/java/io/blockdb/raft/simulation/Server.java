@@ -11,6 +11,7 @@ import io.blockdb.raft.calls.ReleasedTexts;
 import io.blockdb.raft.calls.Voter;
 import io.blockdb.raft.group.MemberCalls;
 import io.blockdb.raft.group.MemberConfig;
+import io.blockdb.raft.group.MemberConfigs;
 import io.blockdb.raft.group.MemberInfo;
 import io.blockdb.raft.group.MembershipChange;
 import io.blockdb.raft.group.PeerDirectory;
@@ -59,7 +60,7 @@ final class Server {
         this.disk = machine.disk;
         Environment environment =
                 new Environment(world.regression.on(disk), () -> world.micros, world.random::nextBytes);
-        this.config = new MemberConfig(
+        this.config = MemberConfigs.of(
                 machine.name,
                 "",
                 0,

@@ -3,6 +3,7 @@ package io.blockdb.server.backup;
 import io.blockdb.bucket.Bucket;
 import io.blockdb.bucket.Buckets;
 import io.blockdb.db.copies.BackupWriterFile;
+import io.blockdb.db.format.DataDirectory;
 import io.blockdb.server.backup.BackupConflict.Kind;
 import io.blockdb.server.backup.BackupDecision.Standing;
 import io.blockdb.server.config.ServerConfig;
@@ -84,7 +85,7 @@ public final class BackupState {
 
     /** The standing of a directory that has a database. */
     Standing standing() throws IOException {
-        if (Files.exists(directory.resolve("PAST"))) {
+        if (Files.exists(DataDirectory.pastMarkIn(directory))) {
             return Standing.PAST;
         }
         BackupWriterFile.Content seen = BackupWriterFile.onDisk(directory).read();

@@ -60,11 +60,6 @@ public final class Feed implements AutoCloseable {
     private final Feeder feeder;
     private volatile boolean closed;
 
-    /** Starts the feed. It must be closed before the database. */
-    public Feed(FeedSource source, FeedLimits limits) {
-        this(limits, MemoryBudget.ofHeap(), host -> new LedgerFeeder(source, host));
-    }
-
     /** Starts the feed of a node, over all its shards if it has some. It must be closed before the node. */
     public static Feed of(Node node, FeedLimits limits, MemoryBudget memory) {
         NodeShards shards = node.shards();

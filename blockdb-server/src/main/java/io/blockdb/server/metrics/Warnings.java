@@ -36,11 +36,6 @@ public final class Warnings {
         derived.put(name, text);
     }
 
-    /** Removes a warning. */
-    public void clear(String name) {
-        active.remove(name);
-    }
-
     /** All warnings, by name. */
     public SortedMap<String, String> active() {
         SortedMap<String, String> all = new TreeMap<>(active);

@@ -54,28 +54,6 @@ public final class EmbeddedNode extends LocalNode {
         return node;
     }
 
-    /** The same for a node whose callers are authenticated. */
-    public static EmbeddedNode start(Path directory, Options options, String nodeId, String address, long watermark) {
-        return start(directory, options, nodeId, address, watermark, true);
-    }
-
-    /**
-     * Opens the database and waits for it; without a watermark. As {@link #start}.
-     *
-     * @throws IOException as {@link #awaitOpen}
-     */
-    public static EmbeddedNode open(Path directory, Options options, String nodeId, String address) throws IOException {
-        EmbeddedNode node = start(directory, options, nodeId, address, 0);
-        try {
-            node.awaitOpen();
-            return node;
-        } catch (IOException | RuntimeException | Error e) {
-            try (node) {
-                throw e;
-            }
-        }
-    }
-
     @Override
     public void awaitOpen() throws IOException {
         supervisor.awaitOpen();

@@ -87,12 +87,11 @@ public final class MemberNode extends ReplicaNode {
         return config.get(ClusterSettings.CERTIFICATE).isPresent() ? new MemberCertificateLoader(config) : null;
     }
 
-    /** Starts a member and returns at once. {@link #status} says what it waits for, {@link #awaitOpen} how that ended. */
-    public static MemberNode start(ServerConfig config, Options options) throws IOException {
-        return start(config, options, FounderCheck.NONE);
-    }
-
-    /** @param founderCheck its failure ends the start */
+    /**
+     * Starts a member and returns at once. {@link #status} says what it waits for, {@link #awaitOpen} how that ended.
+     *
+     * @param founderCheck its failure ends the start
+     */
     public static MemberNode start(ServerConfig config, Options options, FounderCheck founderCheck) throws IOException {
         MemberNode node = new MemberNode(config, AgreedClock.install(options), founderCheck);
         node.starting.setDaemon(true);

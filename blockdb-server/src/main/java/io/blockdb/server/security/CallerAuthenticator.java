@@ -97,11 +97,6 @@ public final class CallerAuthenticator {
         }
     }
 
-    /** A gate that uses one clock for everything. */
-    public CallerAuthenticator(SettingValues config, Node node, InstantSource clock) {
-        this(config, node, clock, clock);
-    }
-
     /**
      * Creates a gate.
      *

@@ -56,7 +56,7 @@ class AnchorSchedulerTest {
             settings.put("database.data_dir", temp.resolve("db").toString());
             settings.putAll(more);
             ServerConfig config = ServerConfig.of(settings);
-            node = EmbeddedNode.start(temp.resolve("db"), config.options(), "n", "localhost:1", 0);
+            node = EmbeddedNode.start(temp.resolve("db"), config.options(), "n", "localhost:1", 0, true);
             node.awaitOpen();
             duties = new NodeDuties(node);
             anchors = new AnchorScheduler(

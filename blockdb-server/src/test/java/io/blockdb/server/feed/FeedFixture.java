@@ -31,7 +31,7 @@ final class FeedFixture implements AutoCloseable {
         this.options = options;
         this.database = BlockDb.open(directory, options);
         this.now = new LedgerFeed(database.engine());
-        this.feed = new Feed(() -> now, limits);
+        this.feed = Feeds.of(() -> now, limits);
     }
 
     static FeedLimits limits() {

@@ -181,13 +181,12 @@ class HttpRequestLoggerTest {
     @Test
     void warningsAreInHealthAndMetrics() throws IOException {
         serve();
+        assertTrue(get("/health").body().contains("\"warnings\":[]"));
+        assertFalse(get("/metrics").body().contains("blockdb_warning{"));
         server.warnings.raise("insecure", "anybody may write: listen on the loopback, or set up authentication");
         assertTrue(
                 get("/health").body().contains("\"warnings\":[\"anybody may write: listen on the"), () -> "no warning");
         assertEquals("1.2.3", get("/health").field("version"));
         assertTrue(get("/metrics").body().contains("blockdb_warning{name=\"insecure\"} 1"));
-        server.warnings.clear("insecure");
-        assertTrue(get("/health").body().contains("\"warnings\":[]"));
-        assertFalse(get("/metrics").body().contains("blockdb_warning{"));
     }
 }

@@ -70,7 +70,7 @@ class EmbeddedNodeTest {
     }
 
     private void open() throws IOException {
-        node = EmbeddedNode.open(directory(), options(), "n", "localhost:1");
+        node = EmbeddedNodes.open(directory(), options(), "n", "localhost:1");
     }
 
     private static byte[] bytes(String text) {
@@ -136,7 +136,7 @@ class EmbeddedNodeTest {
             }
         }
         disk.stall();
-        node = EmbeddedNode.start(directory(), options(), "n", "localhost:1", 0);
+        node = EmbeddedNode.start(directory(), options(), "n", "localhost:1", 0, true);
 
         Thread closer = new Thread(() -> assertDoesNotThrow(node::close));
         closer.start();
@@ -193,7 +193,7 @@ class EmbeddedNodeTest {
 
     @Test
     void continuesAfterAFailedFlushWithoutReopening() throws IOException {
-        node = EmbeddedNode.open(
+        node = EmbeddedNodes.open(
                 directory(), options().withMemtableSizeLimit(4 << 10).withMemtablesMax(1), "n", "localhost:1");
         long opened = node.openings();
         put("k0");
@@ -217,7 +217,7 @@ class EmbeddedNodeTest {
     @Test
     @Tag("gate")
     void provesAgainAfterAFailedWriteOfTheLedgerTree() throws IOException {
-        node = EmbeddedNode.open(directory(), options().withMemtableSizeLimit(64 << 10), "n", "localhost:1");
+        node = EmbeddedNodes.open(directory(), options().withMemtableSizeLimit(64 << 10), "n", "localhost:1");
         long opened = node.openings();
         disk.failWhen((operation, file) -> file.contains("height-"));
         int written = 0;
@@ -282,7 +282,7 @@ class EmbeddedNodeTest {
     @Tag("gate")
     void aDirectoryThatWasExchangedIsNotOpenedAgain() throws IOException {
         BlockDb.open(temp.resolve("other"), Options.defaults()).close();
-        node = EmbeddedNode.open(directory(), Options.defaults(), "n", "localhost:1");
+        node = EmbeddedNodes.open(directory(), Options.defaults(), "n", "localhost:1");
         put("a");
         Files.move(directory(), temp.resolve("moved"));
         Files.move(temp.resolve("other"), directory());
@@ -339,7 +339,7 @@ class EmbeddedNodeTest {
         put("a");
         node.close();
         disk.stall();
-        node = EmbeddedNode.start(directory(), options(), "n", "localhost:1", 0);
+        node = EmbeddedNode.start(directory(), options(), "n", "localhost:1", 0, true);
         assertEquals(State.STARTING, node.status().state());
         assertEquals("the database is being opened", node.status().cause());
         UnavailableException not = assertThrows(UnavailableException.class, () -> node.database());
@@ -358,17 +358,18 @@ class EmbeddedNodeTest {
         open();
         assertThrows(
                 DatabaseInUseException.class,
-                () -> EmbeddedNode.open(directory(), Options.defaults(), "n", "localhost:1"));
+                () -> EmbeddedNodes.open(directory(), Options.defaults(), "n", "localhost:1"));
         Path file = temp.resolve("file");
         Files.writeString(file, "no database");
         assertInstanceOf(
                 io.blockdb.db.NotADatabaseException.class,
-                assertThrows(IOException.class, () -> EmbeddedNode.open(file, Options.defaults(), "n", "localhost:1")));
+                assertThrows(
+                        IOException.class, () -> EmbeddedNodes.open(file, Options.defaults(), "n", "localhost:1")));
     }
 
     @Test
     void belowTheWatermarkOnlyReadsAreServed() throws IOException {
-        node = EmbeddedNode.start(directory(), options(), "n", "localhost:1", 100 << 20);
+        node = EmbeddedNode.start(directory(), options(), "n", "localhost:1", 100 << 20, true);
         node.awaitOpen();
         put("a");
         disk.setUsable(99 << 20);

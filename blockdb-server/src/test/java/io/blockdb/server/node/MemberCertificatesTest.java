@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.blockdb.raft.group.MemberConfig.FounderCheck;
 import io.blockdb.server.config.NetworkExposure;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.security.tls.CertificateExpiry;
@@ -68,7 +69,7 @@ class MemberCertificatesTest {
 
     private static MemberNode start(Map<String, String> settings) throws IOException {
         ServerConfig config = ServerConfig.of(settings);
-        return MemberNode.start(config, config.options());
+        return MemberNode.start(config, config.options(), FounderCheck.NONE);
     }
 
     @Test

@@ -47,7 +47,12 @@ class RedisLimitsTest {
     static void start(@TempDir Path directory) throws IOException {
         ServerConfig config = ServerConfig.defaults();
         node = EmbeddedNode.start(
-                directory, Options.defaults(), "only", "127.0.0.1:0", config.get(DatabaseSettings.DISK_WATERMARK));
+                directory,
+                Options.defaults(),
+                "only",
+                "127.0.0.1:0",
+                config.get(DatabaseSettings.DISK_WATERMARK),
+                true);
         node.awaitOpen();
         metrics = new Metrics(node, new Timings(), new Warnings(), new NodeDuties(node), "0");
         server = listen("60s");
@@ -56,7 +61,7 @@ class RedisLimitsTest {
     private static RedisServer listen(String requestTimeout) throws IOException {
         ServerConfig config =
                 ServerConfig.of(Map.of("redis.port", "" + Ports.reserve(), "server.request_timeout", requestTimeout));
-        CallerAuthenticator authenticator = new CallerAuthenticator(config, node, Clocks.calendar());
+        CallerAuthenticator authenticator = new CallerAuthenticator(config, node, Clocks.calendar(), Clocks.calendar());
         return RedisServer.start(
                 config, null, node, authenticator, MEMORY, metrics, "0", member -> new CompletableFuture<>());
     }

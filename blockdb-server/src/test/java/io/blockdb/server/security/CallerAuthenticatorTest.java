@@ -17,6 +17,7 @@ import io.blockdb.db.Options;
 import io.blockdb.db.Principals;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.node.EmbeddedNode;
+import io.blockdb.server.node.EmbeddedNodes;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -48,8 +49,8 @@ class CallerAuthenticatorTest {
 
     @BeforeEach
     void open() throws IOException {
-        node = EmbeddedNode.open(directory, Options.defaults(), "node1", "127.0.0.1:0");
-        authenticator = new CallerAuthenticator(SETTINGS, node, clock);
+        node = EmbeddedNodes.open(directory, Options.defaults(), "node1", "127.0.0.1:0");
+        authenticator = new CallerAuthenticator(SETTINGS, node, clock, clock);
         principals = node.principals();
         ada = principals.add("ada", List.of(Grant.of(Role.READER)), PASSWORD.toCharArray(), ROUNDS, "");
     }
@@ -77,7 +78,7 @@ class CallerAuthenticatorTest {
 
     @Test
     void withoutAuthenticationEverythingIsAllowed() throws IOException {
-        CallerAuthenticator open = new CallerAuthenticator(ServerConfig.defaults(), node, clock);
+        CallerAuthenticator open = new CallerAuthenticator(ServerConfig.defaults(), node, clock, clock);
         assertSame(Caller.ANYBODY, open.admit(facts("Bearer nonsense"), false));
         assertEquals("", Caller.ANYBODY.id());
         assertTrue(Caller.ANYBODY.isAdmin());
@@ -89,7 +90,7 @@ class CallerAuthenticatorTest {
     void readsCanBeOpenToAll() throws IOException {
         refused(null);
         ServerConfig config = ServerConfig.of(Map.of("auth.enabled", "true", "auth.require_auth_for_reads", "false"));
-        CallerAuthenticator open = new CallerAuthenticator(config, node, clock);
+        CallerAuthenticator open = new CallerAuthenticator(config, node, clock, clock);
         Caller caller = open.admit(facts(null), true);
         assertTrue(caller.mayRead(TableName.DEFAULT));
         assertFalse(caller.mayRead(TableName.of("_principals")));

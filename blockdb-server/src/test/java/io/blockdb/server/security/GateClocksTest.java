@@ -8,6 +8,7 @@ import io.blockdb.access.Principal;
 import io.blockdb.access.Role;
 import io.blockdb.db.Options;
 import io.blockdb.server.node.EmbeddedNode;
+import io.blockdb.server.node.EmbeddedNodes;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -34,7 +35,7 @@ class GateClocksTest {
 
     @Test
     void sessionsLastByTheSteadyClockAndTokensExpireByTheCalendar() throws IOException {
-        try (EmbeddedNode node = EmbeddedNode.open(directory, Options.defaults(), "node1", "127.0.0.1:0")) {
+        try (EmbeddedNode node = EmbeddedNodes.open(directory, Options.defaults(), "node1", "127.0.0.1:0")) {
             CallerAuthenticator authenticator = new CallerAuthenticator(SETTINGS, node, steady, calendar);
             Principal ada = node.principals()
                     .add("ada", List.of(Grant.of(Role.READER)), "correct horse".toCharArray(), ROUNDS, "");

@@ -29,6 +29,7 @@ import io.blockdb.db.WriteBatch;
 import io.blockdb.db.duty.Duties;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.node.EmbeddedNode;
+import io.blockdb.server.node.EmbeddedNodes;
 import io.blockdb.server.node.UnavailableException;
 import io.blockdb.testing.Directories;
 import java.io.IOException;
@@ -65,9 +66,9 @@ class SingleSignOnTest {
     void start() throws Exception {
         provider = new FakeOidcProvider();
         config = config(Map.of("auth.passwords", "false"));
-        node = EmbeddedNode.open(directory, Options.defaults().withSegmentSize(1 << 20), "node1", "127.0.0.1:0");
+        node = EmbeddedNodes.open(directory, Options.defaults().withSegmentSize(1 << 20), "node1", "127.0.0.1:0");
         ada = node.principals().addSignOn(new Identity(provider.issuer(), SUBJECT, "Ada Lovelace"), List.of(), "");
-        authenticator = new CallerAuthenticator(config, node, () -> now);
+        authenticator = new CallerAuthenticator(config, node, () -> now, () -> now);
         authenticator.start(duties);
         await("the keys are known", () -> authenticator.provider() != null);
     }
@@ -176,7 +177,7 @@ class SingleSignOnTest {
     void withoutTheProviderAndWithoutPasswordsApiTokensStillWork() throws Exception {
         provider.close();
         assertEquals(ada, admit(provider.token(claims())).principal());
-        authenticator = new CallerAuthenticator(config, node, () -> now);
+        authenticator = new CallerAuthenticator(config, node, () -> now, () -> now);
 
         assertThrows(UnavailableException.class, () -> admit(provider.token(claims())));
         assertEquals(

@@ -9,7 +9,7 @@ import io.blockdb.base.Author;
 import io.blockdb.base.TableName;
 import io.blockdb.db.Options;
 import io.blockdb.server.config.ServerConfig;
-import io.blockdb.server.node.EmbeddedNode;
+import io.blockdb.server.node.EmbeddedNodes;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.security.AccessGuard;
 import io.blockdb.server.security.Caller;
@@ -44,9 +44,9 @@ class OpenTransactionsTest {
     @BeforeEach
     void start(@TempDir Path directory) throws IOException {
         ServerConfig config = ServerConfig.of(Map.of("limits.batch_operations", "100"));
-        node = EmbeddedNode.open(directory, Options.defaults(), "node1", "127.0.0.1:0");
+        node = EmbeddedNodes.open(directory, Options.defaults(), "node1", "127.0.0.1:0");
         RequestMetadata facts = new RequestMetadata("1", "POST", "/", "127.0.0.1", null);
-        guard = new CallerAuthenticator(config, node, InstantSource.system())
+        guard = new CallerAuthenticator(config, node, InstantSource.system(), InstantSource.system())
                 .guard(facts, Caller.ANYBODY, Runnable::run);
         transactions = new OpenTransactions(node, config, memory);
     }

@@ -40,6 +40,7 @@ import org.slf4j.LoggerFactory;
  *   quarantine/  data that recovery cut off or a repair replaced
  *   anchors/     what the anchors of a server have accepted
  *   raft/PEER    marks the directory of a member of a cluster, to which only the cluster writes
+ *   BACKUP       marks a snapshot backup
  *   BREAKS       restores and other breaks that wait to become entries
  *   PAST         marks a restore to the past, which takes no writes
  *   PROBE        written by a server to test whether the disk accepts writes again, and deleted at once
@@ -49,7 +50,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class DataDirectory implements Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(DataDirectory.class);
-    private static final String MEMBER_MARK = "raft/PEER";
+    private static final String RAFT = "raft";
+    private static final String MEMBER_MARK = RAFT + "/PEER";
     private static final String PAST = "PAST";
     /** The file in which a server remembers its continuous backup. */
     public static final String BACKUP_WRITER = "BACKUP_WRITER";
@@ -94,7 +96,7 @@ public final class DataDirectory implements Closeable {
             QUARANTINE,
             TREE,
             "anchors",
-            "raft",
+            RAFT,
             "shards",
             "PROBE",
             "RECOVER_ADMIN", // An operator may ask for the first admin while a new member starts.
@@ -429,6 +431,25 @@ public final class DataDirectory implements Closeable {
 
     public static Path keysIn(Path root) {
         return root.resolve(KEYS);
+    }
+
+    public static Path raftIn(Path root) {
+        return root.resolve(RAFT);
+    }
+
+    /** The file that marks the directory of a member of a cluster. */
+    public static Path memberMarkIn(Path root) {
+        return root.resolve(MEMBER_MARK);
+    }
+
+    /** The file that marks a restore to the past. */
+    public static Path pastMarkIn(Path root) {
+        return root.resolve(PAST);
+    }
+
+    /** The file that marks a snapshot backup. */
+    public static Path backupMarkIn(Path root) {
+        return root.resolve(BackupFormat.FILE_NAME);
     }
 
     /** Whether a directory is the data directory of a member of a cluster, or a shard in one. */

@@ -14,7 +14,7 @@ import java.util.List;
  *
  * <p>Threading: any thread.
  */
-public final class EntryTree {
+final class EntryTree {
     private static final int LENGTH = Hash.LENGTH;
     private static final int GROUP = 16;
 

@@ -338,7 +338,11 @@ class FailureOutsideLedgerTest {
         try (BlockDb db = BlockDb.open(Workload.ROOT, options)) {
             assertThrows(
                     CorruptionException.class,
-                    () -> stateOf(db.engine()).ledger().tree().leaf(1));
+                    () -> stateOf(db.engine())
+                            .ledger()
+                            .tree()
+                            .inclusionPath(
+                                    1, stateOf(db.engine()).ledger().tree().size()));
             await("a repaired tree", () -> !stateOf(db.engine()).ledger().tree().needsRepair());
             Workload.checkTree(db);
         }

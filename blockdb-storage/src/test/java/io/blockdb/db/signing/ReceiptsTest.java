@@ -158,12 +158,12 @@ class ReceiptsTest {
                     checkpoint(engine, 0),
                     checkpoint(engine, size - 1),
                     signed(EngineFixture.ID, size, tree.rootAt(size - 1)),
-                    signed(EngineFixture.ID, size + 1, tree.root()),
-                    signed(other, size, tree.root()))) {
+                    signed(EngineFixture.ID, size + 1, tree.rootAt(size)),
+                    signed(other, size, tree.rootAt(size)))) {
                 assertThrows(IllegalArgumentException.class, () -> receipts.of(newest, wrong));
             }
             assertThrows(IllegalArgumentException.class, () -> receipts.of(newest + 1, checkpoint(engine, size)));
-            assertTrue(receipts.consistency(3, size).proves(tree.rootAt(3), tree.root()));
+            assertTrue(receipts.consistency(3, size).proves(tree.rootAt(3), tree.rootAt(size)));
         }
     }
 

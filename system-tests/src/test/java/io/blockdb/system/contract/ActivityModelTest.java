@@ -18,6 +18,7 @@ import io.blockdb.db.RecordChange;
 import io.blockdb.db.RecordChange.Kind;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.db.WriteBatch;
+import io.blockdb.raft.group.MemberConfig.FounderCheck;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.node.EmbeddedNode;
 import io.blockdb.server.node.MemberNode;
@@ -91,7 +92,8 @@ class ActivityModelTest {
 
     @Test
     void alone() throws IOException {
-        node = EmbeddedNode.open(directory, Options.defaults().withSegmentSize(1 << 20), "node1", "127.0.0.1:0");
+        node = EmbeddedNode.start(
+                directory, Options.defaults().withSegmentSize(1 << 20), "node1", "127.0.0.1:0", 0, true);
         run();
     }
 
@@ -105,15 +107,15 @@ class ActivityModelTest {
                 Integer.toString(Ports.reserveForMember()),
                 "cluster.shards",
                 "3"));
-        node = MemberNode.start(config, config.options());
+        node = MemberNode.start(config, config.options(), FounderCheck.NONE);
         run();
     }
 
     private Store as(String name, Grant... grants) throws IOException {
         String id = node.principals().add(name, List.of(grants), "").id();
         String token = node.principals().createToken(id, "", 0, "").text().reveal();
-        CallerAuthenticator logins =
-                new CallerAuthenticator(ServerConfig.of(Map.of("auth.enabled", "true")), node, InstantSource.system());
+        CallerAuthenticator logins = new CallerAuthenticator(
+                ServerConfig.of(Map.of("auth.enabled", "true")), node, InstantSource.system(), InstantSource.system());
         RequestMetadata facts = new RequestMetadata("1", "GET", "/", "127.0.0.1", "Bearer " + token);
         return logins.guard(facts, logins.admit(facts, false), Runnable::run).store();
     }

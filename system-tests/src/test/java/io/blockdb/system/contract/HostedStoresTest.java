@@ -9,6 +9,7 @@ import io.blockdb.base.TableName;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Options;
 import io.blockdb.db.TablePolicy;
+import io.blockdb.raft.group.MemberConfig.FounderCheck;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.node.EmbeddedNode;
 import io.blockdb.server.node.MemberNode;
@@ -63,7 +64,7 @@ class HostedStoresTest {
     class Local extends OfNode {
         @Override
         Node open(Path directory) throws IOException {
-            return EmbeddedNode.open(directory, Options.defaults(), "node1", "127.0.0.1:0");
+            return EmbeddedNode.start(directory, Options.defaults(), "node1", "127.0.0.1:0", 0, true);
         }
     }
 
@@ -113,7 +114,7 @@ class HostedStoresTest {
                     "database.data_dir", directory.toString(),
                     "server.port", Integer.toString(Ports.reserveForMember()),
                     "cluster.shards", "3"));
-            return MemberNode.start(config, config.options());
+            return MemberNode.start(config, config.options(), FounderCheck.NONE);
         }
     }
 
@@ -128,7 +129,10 @@ class HostedStoresTest {
             String token =
                     node.principals().createToken(admin.id(), "", 0, "").text().reveal();
             CallerAuthenticator authenticator = new CallerAuthenticator(
-                    ServerConfig.of(Map.of("auth.enabled", "true")), node, InstantSource.system());
+                    ServerConfig.of(Map.of("auth.enabled", "true")),
+                    node,
+                    InstantSource.system(),
+                    InstantSource.system());
             RequestMetadata facts = new RequestMetadata("1", "GET", "/", "127.0.0.1", "Bearer " + token);
             store = authenticator
                     .guard(facts, authenticator.admit(facts, false), Runnable::run)

@@ -11,6 +11,7 @@ import io.blockdb.db.DiffQuery;
 import io.blockdb.db.Options;
 import io.blockdb.db.RecordChange.Kind;
 import io.blockdb.db.WriteBatch;
+import io.blockdb.raft.group.MemberConfig.FounderCheck;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.node.EmbeddedNode;
 import io.blockdb.server.node.MemberNode;
@@ -59,7 +60,7 @@ class SeveralUsersTest {
 
     @Test
     void alone() throws IOException {
-        node = EmbeddedNode.open(directory, Options.defaults(), "node1", "127.0.0.1:0");
+        node = EmbeddedNode.start(directory, Options.defaults(), "node1", "127.0.0.1:0", 0, true);
         run();
     }
 
@@ -72,7 +73,7 @@ class SeveralUsersTest {
                 Integer.toString(Ports.reserveForMember()),
                 "cluster.shards",
                 "3"));
-        node = MemberNode.start(config, config.options());
+        node = MemberNode.start(config, config.options(), FounderCheck.NONE);
         run();
     }
 
@@ -145,8 +146,8 @@ class SeveralUsersTest {
                 .add("reader-" + table, List.of(Grant.of(Role.READER, table)), "")
                 .id();
         String token = node.principals().createToken(id, "", 0, "").text().reveal();
-        CallerAuthenticator logins =
-                new CallerAuthenticator(ServerConfig.of(Map.of("auth.enabled", "true")), node, InstantSource.system());
+        CallerAuthenticator logins = new CallerAuthenticator(
+                ServerConfig.of(Map.of("auth.enabled", "true")), node, InstantSource.system(), InstantSource.system());
         RequestMetadata facts = new RequestMetadata("1", "GET", "/", "127.0.0.1", "Bearer " + token);
         return Task.await(logins.guard(facts, logins.admit(facts, false), Runnable::run)
                 .store()

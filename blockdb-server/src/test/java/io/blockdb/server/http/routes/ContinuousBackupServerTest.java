@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.blockdb.anchors.AnchorFiles;
 import io.blockdb.base.LedgerId;
 import io.blockdb.bucket.Bucket;
 import io.blockdb.bucket.Buckets;
@@ -136,7 +135,7 @@ class ContinuousBackupServerTest {
             post(server, "put", "{'key':'last','value':'word'}");
             height = Long.parseLong(server.get("/health").field("blockchain_height"));
             LedgerId ledger = verify().ledgers().get(0).ledgerId();
-            stamp = AnchorFiles.of(root.resolve("data"), ledger).directory().resolve("stamps/0000000000000001");
+            stamp = root.resolve("data/anchors/" + ledger + "/stamps/0000000000000001");
             Files.createDirectories(stamp.getParent());
             Files.writeString(stamp, "a stamp");
         }

@@ -148,4 +148,25 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <!-- The two programs share a folder, but no class path. Their own modules look for duplicated classes. -->
+    <profile>
+      <id>lint</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-enforcer-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>duplicated-classes</id>
+                <phase>none</phase>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

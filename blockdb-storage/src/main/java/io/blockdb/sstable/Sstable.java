@@ -41,7 +41,6 @@ public final class Sstable implements Closeable {
     /** For the pages of point reads that the cache does not admit. */
     private static final ThreadLocal<PageBuffer> BUFFERS = ThreadLocal.withInitial(PageBuffer::new);
 
-    private final Path path;
     private final MappedFile map;
     private final PageCache cache;
     private final SstableFrameReader frames;
@@ -56,7 +55,6 @@ public final class Sstable implements Closeable {
     private int passes;
 
     private Sstable(Path path, long fileNumber, MappedFile map, PageCache cache) throws IOException {
-        this.path = path;
         this.map = map;
         this.cache = cache;
         String name = SstableFormat.displayName(path);

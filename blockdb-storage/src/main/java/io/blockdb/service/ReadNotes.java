@@ -99,13 +99,18 @@ public record ReadNotes(List<String> expiry, List<String> breaks) {
             return ofState(table, at, () -> among(table, at, absent, Expired.SOME));
         }
 
+        /** For a scan, a search or a count. */
+        public ReadNotes ofRange(TableName table, ReadPoint at, KeyRange range) {
+            return ofState(table, at, () -> within(table, at, range, keysComparedMax(at)));
+        }
+
         /**
-         * For a scan, a search, a count or an export.
+         * For an export. It reads every value and is kept as a record, so all its keys are worth comparing.
          *
          * @param table null for all tables
          */
-        public ReadNotes ofRange(@Nullable TableName table, ReadPoint at, KeyRange range) {
-            return ofState(table, at, () -> within(table, at, range));
+        public ReadNotes ofExport(@Nullable TableName table, ReadPoint at, KeyRange range) {
+            return ofState(table, at, () -> within(table, at, range, Long.MAX_VALUE));
         }
 
         /** For a history, a diff or an activity log, which leave out no expired record. The parameters are those of {@link Store#breakWarnings}. */
@@ -158,10 +163,11 @@ public record ReadNotes(List<String> expiry, List<String> breaks) {
             return Expired.NONE;
         }
 
-        private Expired within(@Nullable TableName only, ReadPoint at, KeyRange range) throws IOException {
-            int left = keysComparedMax(at);
+        private Expired within(@Nullable TableName only, ReadPoint at, KeyRange range, long keysMax)
+                throws IOException {
+            long left = keysMax;
             for (TableName table : tablesWithExpiry(only, at)) {
-                StoreScan keys = new StoreScan(table, range, EntryDetail.KEY, false, false, left + 1);
+                StoreScan keys = new StoreScan(table, range, EntryDetail.KEY, false, false, keysComparedMax(at) + 1);
                 try (ScanCursor all = read(at.sinceExpired(true)).scan(keys);
                         ScanCursor shown = read(at).scan(keys)) {
                     while (all.next()) {

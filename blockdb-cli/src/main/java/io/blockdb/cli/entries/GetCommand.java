@@ -33,6 +33,7 @@ import io.blockdb.service.Entry;
 import io.blockdb.service.EntryDetail;
 import io.blockdb.service.EntryKey;
 import io.blockdb.service.NoSuchMomentException;
+import io.blockdb.service.ReadNotes;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -207,9 +208,9 @@ public final class GetCommand extends BaseCommand {
         read.printSummary();
         if (at != null) {
             byte[] bytes = found.isEmpty() || decoded == null ? exact : decoded;
-            messages()
-                    .notes(database()
-                            .reading(db -> db.notes().ofKey(name, sinceExpired.point(at), bytes, !found.isEmpty())));
+            ReadNotes notes =
+                    database().reading(db -> db.notes().ofKey(name, sinceExpired.point(at), bytes, !found.isEmpty()));
+            messages().notes(SinceExpiredOption.forCheckedRead(notes, at));
         }
         return value == null ? ExitCode.NO : ExitCode.DONE;
     }

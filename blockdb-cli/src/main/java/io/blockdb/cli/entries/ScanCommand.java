@@ -23,6 +23,7 @@ import io.blockdb.db.Revision;
 import io.blockdb.proof.StateQuestion;
 import io.blockdb.service.EntryDetail;
 import io.blockdb.service.Moment;
+import io.blockdb.service.ReadNotes;
 import io.blockdb.service.ScanCursor;
 import io.blockdb.service.StoreScan;
 import io.blockdb.text.UsageException;
@@ -157,9 +158,9 @@ public final class ScanCommand extends RecordsCommand {
         }
         read.printSummary();
         if (at != null) {
-            messages()
-                    .notes(database()
-                            .reading(db -> db.notes().ofRange(question.table(), sinceExpired.point(at), keys.range())));
+            ReadNotes notes = database()
+                    .reading(db -> db.notes().ofRange(question.table(), sinceExpired.point(at), keys.range()));
+            messages().notes(SinceExpiredOption.forCheckedRead(notes, at));
         }
         return ExitCode.DONE;
     }

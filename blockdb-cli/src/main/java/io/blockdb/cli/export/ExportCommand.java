@@ -277,7 +277,7 @@ public final class ExportCommand extends BaseCommand {
     private int export(Database db, @Nullable TableName only, KeyRange range, ExportTarget target, ExportRowWriter rows)
             throws IOException {
         Moment snapshot = AtOption.of(db, at);
-        messages().notes(db.notes().ofRange(only, sinceExpired.point(at), range));
+        messages().notes(db.notes().ofExport(only, sinceExpired.point(at), range));
         boolean shown = showsProgress();
         Exporter exporter;
         try (ProgressBar bar = new ProgressBar(session(), "Exporting", shown)) {

@@ -1,5 +1,6 @@
 package io.blockdb.cli.options;
 
+import io.blockdb.service.ReadNotes;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.text.UsageException;
 import org.jspecify.annotations.Nullable;
@@ -21,5 +22,12 @@ public final class SinceExpiredOption {
     /** The same as a point in time of a store. */
     public ReadPoint point(@Nullable AtOption at) {
         return AtOption.asOf(with(at)).point();
+    }
+
+    /** The notes for a verified or proved read, which takes this option only with a time. */
+    public static ReadNotes forCheckedRead(ReadNotes notes, AtOption at) {
+        String condition = at.isTime() ? "" : ", if --at is a time";
+        return new ReadNotes(
+                notes.expiry().stream().map(advice -> advice + condition).toList(), notes.breaks());
     }
 }

@@ -35,6 +35,8 @@ import io.blockdb.io.AtomicOutputFile;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.ProofException;
 import io.blockdb.service.NoSuchMomentException;
+import io.blockdb.service.ReadNotes;
+import io.blockdb.service.ReadPoint;
 import io.blockdb.text.CountFormat;
 import io.blockdb.text.Encoding;
 import io.blockdb.text.Sizes;
@@ -221,12 +223,24 @@ public final class EvidenceCommand extends BaseCommand {
         }
         if (!allowEmpty
                 && AnswerRow.of(Objects.requireNonNull(evidence.answer())).isEmpty()) {
+            messages().notes(source.reading(db -> notes(db, question)));
             messages()
                     .note("the answer has no record, so no file was written. For evidence of that, add --allow-empty");
             return ExitCode.NO;
         }
         save(bytes, evidence);
         return ExitCode.DONE;
+    }
+
+    /** Why an answer may be empty. A file would say that itself. */
+    private static ReadNotes notes(Database db, EvidenceQuestion question) throws IOException {
+        ReadPoint to = EvidenceQuestion.point(question.to());
+        if (question.kind() == EvidenceQuestion.Kind.FIND) {
+            boolean sinceExpired = question.parameters().containsKey("since_expired");
+            return db.notes().ofRange(question.table(), to.sinceExpired(sinceExpired), question.range());
+        }
+        ReadPoint from = question.from() == null ? null : EvidenceQuestion.point(question.from());
+        return db.notes().ofChanges(question.table(), from, to);
     }
 
     /** @param calls takes whether to ask for version 4, which a server of release 0.4.0 refuses */
@@ -262,6 +276,12 @@ public final class EvidenceCommand extends BaseCommand {
         DatabaseProvider source = database();
         ChangedRecords changed = period.given() ? source.reading(db -> changed(db, asked, start)) : null;
         if (changed != null && changed.count() == 0) {
+            messages()
+                    .notes(source.reading(db -> db.notes()
+                            .ofChanges(
+                                    asked.table(),
+                                    start == null ? null : start.point(),
+                                    period.end().point())));
             messages().note("no such record has changed in this period, so no file was written");
             return ExitCode.NO;
         }

@@ -91,6 +91,11 @@ public final class ReceiptCommand extends BaseCommand {
                 ? endorsed.receipt(source, finder)
                 : new SigningSource(source, messages()).receipt(finder);
         if (receipt == null) {
+            if (at != null && key != null) {
+                messages()
+                        .notes(source.reading(db -> db.notes()
+                                .ofChanges(name, null, AtOption.asOf(at).point().only(name, key))));
+            }
             return ErrorReport.NOT_FOUND.report(messages());
         }
         out().line(receipt.toJson());

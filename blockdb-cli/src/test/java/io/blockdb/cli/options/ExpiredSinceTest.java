@@ -11,6 +11,8 @@ import io.blockdb.testing.Await;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -34,6 +36,41 @@ final class ExpiredSinceTest {
                     cli.unset("BLOCKDB_DATA_DIR").set("BLOCKDB_URL", "http://127.0.0.1:" + server.port()),
                     " --at " + height);
         }
+    }
+
+    @Test
+    void anExportOfALargeTableWarnsOnlyIfItLacksARecord(@TempDir Path temp) throws Exception {
+        CliHarness cli = new CliHarness(temp.resolve("data")).set("XDG_STATE_HOME", temp.toString());
+        cli.run("table", "create", "t", "--policy", "versioned").done();
+        String lines = IntStream.range(0, 1_500)
+                .mapToObj(i -> "{\"key\":\"k" + i + "\",\"value\":\"v\"}\n")
+                .collect(Collectors.joining());
+        assertEquals(
+                0,
+                cli.input(lines)
+                        .run("import", "-t", "t", "--format", "jsonl", "-")
+                        .exit());
+        String height = cli.run("put", "last", "{}", "-t", "t", "--ttl", "2s", "-o", "json")
+                .done()
+                .replaceAll("(?s).*\"height\":(\\d+).*", "$1");
+        Await.await("the expiry", () -> cli.run("get", "last", "-t", "t").exit() == 1);
+
+        assertFalse(hasNote(cli, "export --prefix k --at " + height));
+        CliHarness.assertSays(0, "some records have expired", cli.run("export", "--at", height));
+        CliHarness.assertSays(0, "if records have expired", cli.run("scan", "--count", "-t", "t", "--at", height));
+        CliHarness.assertSays(
+                1,
+                "includes it, if --at is a time",
+                cli.run(
+                        "get",
+                        "last",
+                        "-t",
+                        "t",
+                        "--at",
+                        height,
+                        "--verified",
+                        "--verifier-key",
+                        cli.run("key").out().strip()));
     }
 
     private static void assertNotes(CliHarness cli, String at) {

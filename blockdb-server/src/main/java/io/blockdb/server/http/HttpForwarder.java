@@ -33,6 +33,9 @@ public final class HttpForwarder {
 
     public static final String HEIGHT = "X-BlockDB-Height";
 
+    /** Counts the breaks of a read whose body may have no place for them. */
+    public static final String BREAKS = "X-BlockDB-Breaks";
+
     /** In the answer to a write, the member that leads its ledger, if that is another one. */
     public static final String LEADER = "X-BlockDB-Leader";
 
@@ -51,7 +54,8 @@ public final class HttpForwarder {
             "Content-Disposition",
             "Content-Security-Policy",
             NODE,
-            HEIGHT);
+            HEIGHT,
+            BREAKS);
 
     private final LedgerRequestForwarder holders;
     private final MemoryBudget memory;

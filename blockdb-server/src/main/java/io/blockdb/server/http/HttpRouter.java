@@ -42,7 +42,7 @@ public final class HttpRouter {
     private static final String CORS_HEADERS =
             "Authorization, Content-Type, Idempotency-Key, If-Match, If-None-Match, Last-Event-ID, X-Request-Id";
     private static final String CORS_EXPOSED = "ETag, Retry-After, X-Request-Id, " + HttpForwarder.NODE + ", "
-            + HttpForwarder.HEIGHT + ", " + HttpForwarder.LEADER;
+            + HttpForwarder.HEIGHT + ", " + HttpForwarder.LEADER + ", " + HttpForwarder.BREAKS;
 
     private final ServerConfig settings;
     private final List<Route> all = new ArrayList<>();

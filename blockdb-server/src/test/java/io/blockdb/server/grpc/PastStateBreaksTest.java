@@ -3,6 +3,7 @@ package io.blockdb.server.grpc;
 import static io.blockdb.server.grpc.GrpcClient.get;
 import static io.blockdb.server.grpc.GrpcClient.put;
 import static io.blockdb.server.grpc.GrpcClient.refusal;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -47,6 +48,7 @@ final class PastStateBreaksTest {
                 assertWarns(server.get("/api/v1/" + route + "?at=" + past).body());
                 assertFalse(server.get("/api/v1/" + route).body().contains(WARNING), route);
             }
+            assertEquals("1", server.get("/api/v1/get/k?raw=true&at=" + past).header("X-BlockDB-Breaks"));
             assertWarns(server.post("/api/v1/lookup?at=" + past, "[\"lost\"]").body());
             ReadOptions at = ReadOptions.newBuilder().setAt(past).build();
             assertWarns(client.call(get("", "k").setOptions(at), GetResponse.parser())

@@ -186,8 +186,15 @@ record HistoricalReads(Site site, String node, String keys, String at, boolean s
                     case WHOLE -> List.of("export --prefix last");
                     case CHANGES -> List.of("log");
                 });
-        if (kind == LACKING && !at.isEmpty()) {
-            commands.add("evidence --output " + site.path("evidence.html") + table);
+        String evidence = "evidence --output " + site.path("evidence.html") + table;
+        if (!at.isEmpty()) {
+            commands.addAll(
+                    switch (kind) {
+                        case LACKING -> List.of(evidence, evidence + " short");
+                        case WHOLE -> List.of(evidence + " never", "receipt never" + table);
+                        case CHANGES -> List.of(evidence + " never --to " + at);
+                    });
+            commands.removeIf(command -> sinceExpired && command.startsWith("receipt")); // It needs no such option.
         }
         List<String> checkable = switch (kind) {
             case LACKING -> List.of("get short", "scan", "scan --count");

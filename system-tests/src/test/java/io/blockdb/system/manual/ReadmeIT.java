@@ -79,10 +79,11 @@ final class ReadmeIT {
     }
 
     @Test
-    void theDependencyIsALibraryOfThisBuild() {
-        String jar = block(readme, "```xml\n").replaceFirst("(?s).*<artifactId>(.*?)<.*<version>(.*?)<.*", "$1-$2.jar");
-
-        assertTrue(Files.exists(DISTRIBUTION.resolve("lib").resolve(jar)), jar);
+    void theDependenciesAreLibrariesOfThisBuild() {
+        for (String dependency : block(readme, "```xml\n").split("</dependency>\n")) {
+            String jar = dependency.replaceFirst("(?s).*<artifactId>(.*?)<.*<version>(.*?)<.*", "$1-$2.jar");
+            assertTrue(Files.exists(DISTRIBUTION.resolve("lib").resolve(jar)), jar);
+        }
     }
 
     /** The program of the tutorial, which continues the README. */

@@ -7,6 +7,7 @@ import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.http.ContentNegotiation;
 import io.blockdb.server.http.EntityTags;
 import io.blockdb.server.http.HttpArguments;
+import io.blockdb.server.http.HttpForwarder;
 import io.blockdb.server.http.HttpReplies;
 import io.blockdb.server.http.RequestBodyReader;
 import io.blockdb.server.http.RequestMemory;
@@ -71,6 +72,9 @@ record ReadResource(LedgerResolver targets, SnapshotRead reading, ProofService p
             byte[] value = EntryJson.value(key, found);
             long sequence = found.revision().sequence();
             ctx.header("Cache-Control", "no-cache");
+            if (!notes.breaks().isEmpty()) {
+                ctx.header(HttpForwarder.BREAKS, Integer.toString(notes.breaks().size()));
+            }
             String shape =
                     raw ? ":raw" : (encoding == JsonByteEncoding.BASE64 ? ":base64" : "") + (proved ? ":receipt" : "");
             if (EntityTags.isKnown(ctx, "W/\"" + found.requirePlace().blockHash() + ":" + sequence + shape + "\"")) {

@@ -44,6 +44,11 @@ record AskingAboutChanges(Asking asking) {
         asking.request("scan").with("table", "shop.bills").with("at", past).expect(200);
         asking.request("find").with("table", "shop.bills").with("at", past).expect(200);
         asking.request("lookup").with("table", "shop.bills").with("at", past).expect(200);
+        asking.request("get")
+                .with("table", "shop.bills")
+                .with("key", "lost")
+                .with("at", past)
+                .expect(404);
         String visits = "{\"name\":\"visits\",\"erasable\":true,%s}";
         asking.request("createTable")
                 .body(visits.formatted("\"erase_after\":\"90d\""))
@@ -81,5 +86,10 @@ record AskingAboutChanges(Asking asking) {
                 answer -> answer.body().contains("have expired"));
         asking.request("scan").with("table", "books").with("at", past).expect(200);
         asking.request("find").with("table", "books").with("at", past).expect(200);
+        asking.request("get")
+                .with("table", "books")
+                .with("key", "short")
+                .with("at", past)
+                .expect(404);
     }
 }

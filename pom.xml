@@ -82,7 +82,7 @@
     <awssdk.version>2.61.7</awssdk.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <checker-qual.version>4.5.0</checker-qual.version>
-    <chronicle-bytes.version>2026.4</chronicle-bytes.version>
+    <chronicle-bytes.version>2026.5</chronicle-bytes.version>
     <errorprone.version>2.42.0</errorprone.version>
     <grpc.version>1.86.0</grpc.version>
     <h2.version>2.6.260</h2.version>

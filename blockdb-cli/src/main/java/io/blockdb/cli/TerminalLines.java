@@ -48,6 +48,9 @@ final class TerminalLines implements CommandLines, Confirmation.Prompter {
     /** A statement that was read instead of an answer. */
     private @Nullable String pending;
 
+    /** Whether the end of input was read instead of an answer. */
+    private boolean ended;
+
     TerminalLines(CliSession session, DatabaseProvider source) throws IOException {
         this.session = session;
         this.terminal = TerminalBuilder.builder().name("blockdb-cli").build();
@@ -79,7 +82,7 @@ final class TerminalLines implements CommandLines, Confirmation.Prompter {
     public @Nullable String next() throws IOException {
         String line = pending;
         pending = null;
-        while (line == null) {
+        while (line == null && !ended) {
             try {
                 line = reader.readLine(
                         SessionTransaction.isOpen(session) ? promptInTransaction : prompt,
@@ -98,44 +101,65 @@ final class TerminalLines implements CommandLines, Confirmation.Prompter {
         return line;
     }
 
-    /** A statement that was sent before the question appeared comes from a script. It is no answer, and runs next. */
+    /**
+     * A statement that was sent before the question appeared comes from a script. It is no answer, and runs next. Neither is the
+     * script's end an answer, and its empty lines are skipped.
+     */
     @Override
     public @Nullable String answer(String question, Instant deadline) throws IOException {
-        boolean typedAhead;
-        Attributes before = terminal.enterRawMode();
-        try {
-            typedAhead = hasInput();
-            terminal.writer().print(question);
-            terminal.flush();
-            while (!hasInput()) {
-                session.cancellation().check();
-                if (!session.clock().instant().isBefore(deadline)) {
+        while (true) {
+            boolean typedAhead;
+            Attributes before = terminal.enterRawMode();
+            try {
+                typedAhead = hasInput();
+                terminal.writer().print(question);
+                terminal.flush();
+                if (!awaitInput(deadline)) {
                     return null;
                 }
+            } finally {
+                terminal.setAttributes(before);
             }
-        } finally {
-            terminal.setAttributes(before);
+            String line = readAnswer(question);
+            if (!typedAhead) {
+                return line == null ? "no" : line;
+            }
+            if (line != null && line.strip().matches("(?i)y|yes|n|no")) {
+                return line;
+            }
+            if (line == null || !line.isBlank()) {
+                pending = line;
+                ended = line == null;
+                return null;
+            }
         }
-        String line = readAnswer(question);
-        if (typedAhead && !line.strip().matches("(?i)(y|yes|n|no)?")) {
-            pending = line;
-            return null;
+    }
+
+    private boolean awaitInput(Instant deadline) throws IOException {
+        while (!hasInput()) {
+            session.cancellation().check();
+            if (!session.clock().instant().isBefore(deadline)) {
+                return false;
+            }
         }
-        return line;
+        return true;
     }
 
     private boolean hasInput() throws IOException {
         return terminal.reader().peek(POLL_MILLIS) != NonBlockingReader.READ_EXPIRED;
     }
 
-    private String readAnswer(String question) {
+    /** Returns null at the end of input. */
+    private @Nullable String readAnswer(String question) {
         reader.setVariable(LineReader.DISABLE_HISTORY, true);
         try {
             // The editor draws its prompt over the one that is already shown.
             terminal.writer().print(dumb ? "" : "\r");
             return reader.readLine(dumb ? "" : question);
-        } catch (UserInterruptException | EndOfFileException e) {
+        } catch (UserInterruptException e) {
             return "no";
+        } catch (EndOfFileException e) {
+            return null;
         } finally {
             reader.setVariable(LineReader.DISABLE_HISTORY, false);
         }

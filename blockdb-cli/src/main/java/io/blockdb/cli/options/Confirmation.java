@@ -20,6 +20,7 @@ public final class Confirmation {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 
     private static final long POLL_NANOS = 50_000_000;
+    private static final int ANSWER_BYTES_MAX = "yes\n".length();
 
     /** Reads answers in interactive mode, where the line editor owns the terminal. */
     public interface Prompter {
@@ -57,8 +58,14 @@ public final class Confirmation {
      * a script that runs the command on a pseudo-terminal sends it when its own input is closed.
      */
     private static @Nullable String answer(CliSession session, String prompt, Instant deadline) throws IOException {
-        show(session, prompt);
         InputStream in = session.streams().in();
+        // A script has sent its next command already. That belongs to the shell, and a terminal cannot take back what
+        // was read.
+        boolean commandIsWaiting = in.available() > ANSWER_BYTES_MAX;
+        show(session, prompt);
+        if (commandIsWaiting) {
+            return null;
+        }
         while (in.available() == 0) {
             if (!session.clock().instant().isBefore(deadline)) {
                 return null;

@@ -125,6 +125,13 @@ final class ImportCheckTest {
     }
 
     @Test
+    void aCommandThatWasTypedAheadIsNoAnswer() throws IOException {
+        cli.terminals("012").input("blockdb-cli verify\n");
+        assertSays(0, "No answer: continuing.", load(GOOD));
+        assertEquals(2, stored());
+    }
+
+    @Test
     void aTerminalAsksBeforeATableIsCreated() throws IOException {
         cli.run("table", "create", "patients", "--erasable").done();
         String[] misspelt = {"import", file("people.csv", GOOD), "--key", "id", "-t", "patient"};

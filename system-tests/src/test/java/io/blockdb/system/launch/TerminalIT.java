@@ -110,6 +110,20 @@ final class TerminalIT {
         }
     }
 
+    /** A script sends all its input at once. Both puts create a table, and therefore ask. */
+    @Test
+    void aScriptsEmptyLineAndEndCancelNoWrite() throws Exception {
+        Process process = start("xterm", "interactive");
+        try (Reader screen = process.inputReader();
+                Writer keyboard = process.outputWriter()) {
+            await(screen, PROMPT);
+            type(keyboard, "put k v -t first\r\rput k v -t second\r\004");
+            String shown = await(screen, "created table 'second'");
+            assertTrue(shown.contains("created table 'first'"), shown);
+            assertEquals(0, process.waitFor());
+        }
+    }
+
     @Test
     @Tag("full")
     void promptAfterCtrlCIsOnANewLine() throws Exception {

@@ -50,10 +50,11 @@ record OutboxTable(DataSource source) {
     /**
      * What the last delete of rows has left in the source.
      *
+     * @param source the source's id, or 0 if no relay has chosen one
      * @param moves how often relays have deleted rows
      * @param ids of all rows ever deleted, the one with the newest marker in each shard. A shard that loses its end loses that first
      */
-    record LastMove(long moves, List<String> ids) {
+    record LastMove(long source, long moves, List<String> ids) {
         /** Whether an operator has removed the ids, to accept that the ledger has lost rows. */
         boolean acceptsLoss() {
             return moves > 0 && ids.isEmpty();
@@ -166,11 +167,14 @@ record OutboxTable(DataSource source) {
                         connection.prepareStatement("SELECT moves, last_ids FROM blockdb_outbox_target");
                 ResultSet found = select.executeQuery()) {
             if (!found.next()) {
-                return new LastMove(0, List.of());
+                return new LastMove(0, 0, List.of());
             }
-            long moves = found.getLong(1) % MOVES_PER_ID;
+            long moves = found.getLong(1);
             String ids = found.getString(2);
-            return new LastMove(moves, ids == null || ids.isEmpty() ? List.of() : List.of(ids.split(",")));
+            return new LastMove(
+                    moves / MOVES_PER_ID,
+                    moves % MOVES_PER_ID,
+                    ids == null || ids.isEmpty() ? List.of() : List.of(ids.split(",")));
         }
     }
 

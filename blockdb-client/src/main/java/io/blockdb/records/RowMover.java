@@ -97,17 +97,23 @@ final class RowMover {
                 && !(rows.oldest().isEmpty() && rows.before().moves() == 0);
         if (!rows.oldest().isEmpty()) {
             completeUntil = decode(rows.oldest().get(0)).content().time();
+        }
+        if (!rows.oldest().isEmpty() || progressIsDue) {
             requirePairing();
+            if (rows.before().source() != 0 && rows.before().source() != sourceId()) {
+                // An operator has ended the pairing since the read. The ids of the former ledger would look like a
+                // loss.
+                return true;
+            }
             requireNoLoss(rows.before());
+        }
+        if (!rows.oldest().isEmpty()) {
             List<Row> written = new ArrayList<>();
             try {
                 writeInGroups(rows.oldest(), written);
             } finally {
                 remove(written, rows.before());
             }
-        } else if (progressIsDue) {
-            requirePairing();
-            requireNoLoss(rows.before());
         }
         if (!rows.more()) {
             completeUntil = began;

@@ -13,6 +13,7 @@ import io.blockdb.service.ReadPoint;
 import io.blockdb.service.Recording;
 import io.blockdb.testing.Directories;
 import java.io.IOException;
+import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -22,6 +23,8 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
+import javax.sql.DataSource;
 import org.h2.jdbcx.JdbcDataSource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -76,7 +79,11 @@ class RelayLossTest {
     }
 
     private void move() {
-        RowMover mover = new RowMover(new OutboxTable(source), notes.backend());
+        move(source);
+    }
+
+    private void move(DataSource from) {
+        RowMover mover = new RowMover(new OutboxTable(from), notes.backend());
         try {
             mover.moveSome();
         } finally {
@@ -151,6 +158,28 @@ class RelayLossTest {
         assertEquals(List.of(), recording().breaks());
     }
 
+    /** The operator follows the relay's advice between its reading of the rows and its check of the pairing. */
+    @Test
+    void aPairingThatEndsDuringAnAttemptIsNoLoss() throws Exception {
+        open("data");
+        relay("kept");
+        database.close();
+        open("other");
+        assertThrows(LedgerException.class, () -> relay("next"));
+        AtomicInteger connections = new AtomicInteger();
+        DataSource interleaved = (DataSource) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {DataSource.class}, (proxy, method, arguments) -> {
+                    if (connections.incrementAndGet() == 2) {
+                        sql("DELETE FROM blockdb_outbox_target");
+                    }
+                    return method.invoke(source, arguments);
+                });
+        move(interleaved);
+        move();
+        assertEquals("next", notes.get("a").orElseThrow());
+        assertEquals(List.of(), recording().breaks());
+    }
+
     @Test
     void noRowMovesUntilTheLossIsRecorded() throws Exception {
         open("data");
@@ -186,7 +215,7 @@ class RelayLossTest {
             }
         }
         assertThrows(
-                LedgerException.class, new LossCheck(markers, 7, new OutboxTable.LastMove(1, List.of("gone")))::run);
+                LedgerException.class, new LossCheck(markers, 7, new OutboxTable.LastMove(7, 1, List.of("gone")))::run);
         String warnings = database.admin().breaks("notes", null, AsOf.NOW).toString();
         assertTrue(warnings.contains("may be missing from " + behind + " until"), warnings);
     }

@@ -290,8 +290,10 @@ class CloneTest {
         start();
         put("18");
         awaitHealth(machine, "is empty now");
+        assertTrue(machine.get("/metrics").body().contains("blockdb_backup_stopped 1"), "the critical alert fires");
         Files.move(root.resolve("away"), backup);
         awaitUpload("18");
+        assertTrue(machine.get("/metrics").body().contains("blockdb_backup_stopped 0"));
     }
 
     @Test

@@ -278,8 +278,8 @@ public final class BackupTask implements AutoCloseable {
                 "blockdb_backup_active", "1 if this server writes the continuous backup.", () -> isActive() ? 1 : 0);
         metrics.gauge(
                 "blockdb_backup_stopped",
-                "1 if the continuous backup has stopped until the next restart.",
-                () -> stopped.isEmpty() ? 0 : 1);
+                "1 if the continuous backup has stopped until the next restart, or its files are missing.",
+                () -> hasStopped() || (uploader.leads() && startCheck.isBackupMissing()) ? 1 : 0);
         metrics.gauge(
                 "blockdb_backup_lag_seconds",
                 "Age of the latest point in time that is fully backed up.",

@@ -55,6 +55,7 @@ final class LateStartCheck {
     private final BackupMembers members;
     private final CompletableFuture<IOException> refusal = new CompletableFuture<>();
     private int failedAttempts;
+    private volatile boolean backupMissing;
 
     LateStartCheck(
             Node node,
@@ -112,6 +113,7 @@ final class LateStartCheck {
         }
         BackupDecision decision = BackupDecision.of(state.directory(), standing(found), state.conflict(), found);
         String reason = decision.reason();
+        backupMissing = found == Plain.ABSENT && decision.action() == BackupDecision.Action.RETRY;
         switch (decision.action()) {
             case PROCEED -> {
                 if (found == Plain.MATCHING) {
@@ -132,6 +134,11 @@ final class LateStartCheck {
             }
         }
         return found == Plain.MATCHING;
+    }
+
+    /** Whether the last comparison found nothing where the backup has been. */
+    boolean isBackupMissing() {
+        return backupMissing;
     }
 
     /** A new member whose backup disk is not mounted has never seen the backup. */

@@ -112,8 +112,7 @@ public final class TotalsRecorder {
      *
      * @param known the table has no entry from this block to before {@code end}
      * @param admin as for {@link #record}
-     * @return the number of blocks of the latest totals; {@code known} if there are no later ones
-     * @throws CheckpointPendingException as {@link #record} does
+     * @return the number of blocks of the latest totals; {@code known} if there are no later ones, as while a long count is unfinished
      */
     public long recordIdle(TableName table, long known, long end, boolean admin) throws IOException {
         long recorded = Math.max(known, newest(table, end).blocks());
@@ -122,8 +121,20 @@ public final class TotalsRecorder {
             return recorded;
         }
         // Readers who save one record after another must not use up the totals that the proof of a period needs.
-        boolean reuses = !admin && recorded > known && newest.timestamp() - timeOf(recorded) < PRESENT_MICROS;
-        return !reuses && record(table, newest.height(), newest.height(), admin) ? newest.height() : recorded;
+        boolean recent = recorded > known && newest.timestamp() - timeOf(recorded) < PRESENT_MICROS;
+        if (!admin && (recent || hasSpentHalfOfBurst(table))) {
+            return recorded;
+        }
+        try {
+            return record(table, newest.height(), newest.height(), admin) ? newest.height() : recorded;
+        } catch (CheckpointPendingException e) {
+            // The evidence is valid without them, and only ends earlier. The next call continues the count.
+            return recorded;
+        }
+    }
+
+    private synchronized boolean hasSpentHalfOfBurst(TableName table) {
+        return nanosUntilRefilled(table) >= READER_BURST / 2 * PAUSE_NANOS;
     }
 
     /** The last block before {@code end}, not counting the few that requests for proofs have added after it. */

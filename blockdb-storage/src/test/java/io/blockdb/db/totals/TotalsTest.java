@@ -202,6 +202,40 @@ class TotalsTest {
     }
 
     @Test
+    void evidenceOfSingleRecordsLeavesTotalsForPeriods() throws IOException {
+        recordPresent(true);
+        int recorded = 0;
+        for (int i = 0; i < TotalsRecorder.READER_BURST; i++) {
+            long known = writeAndMoveOn(i);
+            recorded += db.engine().totals().recordIdle(TITLES, known, blocks(), false) > known ? 1 : 0;
+        }
+        assertEquals(TotalsRecorder.READER_BURST / 2, recorded);
+        assertTrue(db.engine().totals().record(TITLES, 1, blocks(), false));
+    }
+
+    @Test
+    void evidenceOfASingleRecordDoesNotFailDuringALongCount() throws IOException {
+        fill(db, 0, 30);
+        long known = writeAndMoveOn(30);
+        TotalsRecorder slow = new TotalsRecorder(stateOf(db.engine()), db.shard()::define, level -> true, clock, 7);
+        int calls = 1;
+        while (slow.recordIdle(TITLES, known, blocks(), true) == known) {
+            assertTrue(++calls < 100, "the count continues");
+        }
+        assertTrue(calls > 1);
+    }
+
+    /** Writes to the table, and then two blocks elsewhere. Returns the first of those. */
+    private long writeAndMoveOn(int key) throws IOException {
+        fill(db, key, key + 1);
+        long first = blocks();
+        for (byte block = 0; block < 2; block++) {
+            db.put(TableName.DEFAULT, new byte[] {(byte) key, block}, new byte[1]);
+        }
+        return first;
+    }
+
+    @Test
     void aBackupCopyAndAReaderUseTotalsButWriteNone() throws IOException {
         recordPresent(true);
         fill(db, 0, 1);

@@ -11,6 +11,7 @@ import io.blockdb.proof.InclusionProof;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -46,6 +47,9 @@ final class EntryHashFile {
     /** The cache must never be the reason why a write finds the disk full. */
     private static final long FREE_SPACE_MARGIN = 256 << 20;
 
+    /** After a failed write, so many blocks are not stored, because each would be hashed again in vain. */
+    static final int BLOCKS_SKIPPED_AFTER_FAILURE = 100;
+
     private static final Logger LOG = LoggerFactory.getLogger(EntryHashFile.class);
 
     private final Options options;
@@ -54,10 +58,14 @@ final class EntryHashFile {
     private final Path file;
     private final LongSupplier unflushedBytes;
     private final int capacity;
+    private final AtomicInteger blocksToSkip = new AtomicInteger();
     private volatile @Nullable ReadableFile reader;
 
     @GuardedBy("this")
     private boolean closed;
+
+    @GuardedBy("this")
+    private boolean warned;
 
     /** What the file claims about one entry: its hash, and the path from there to the root of its block. */
     record Branch(Hash leaf, List<Hash> path, Hash root) {}
@@ -125,7 +133,7 @@ final class EntryHashFile {
         boolean present = branch != null
                 && branch.root.equals(block.entriesRoot())
                 && new InclusionProof(index, block.entryCount(), branch.path).proves(branch.leaf, branch.root);
-        return !present && hasRoom();
+        return !present && blocksToSkip.getAndUpdate(left -> Math.max(0, left - 1)) == 0 && hasRoom();
     }
 
     private boolean hasRoom() {
@@ -149,7 +157,14 @@ final class EntryHashFile {
             out.write(positionOf(firstSequence), nodes, 0, nodes.length);
             out.write(positionOf(firstSequence) + nodes.length, leafHashes, 0, leafHashes.length);
         } catch (IOException e) {
-            LOG.debug("{} cannot be written, so receipts are made from their blocks: {}", file, e.toString());
+            blocksToSkip.set(BLOCKS_SKIPPED_AFTER_FAILURE);
+            if (!warned) {
+                warned = true;
+                LOG.warn(
+                        "the cache {} cannot be written, so receipts are slower: {}. Correct its owner, or delete it",
+                        file,
+                        e.toString());
+            }
         }
     }
 

@@ -31,6 +31,7 @@ import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
@@ -202,11 +203,24 @@ class ProofsFromIndexTest {
         files.setUsableSpace(1L << 40);
         for (Operation failing : List.of(Operation.CREATE, Operation.WRITE, Operation.READ)) {
             files.clearFaults();
+            useCapacity(EntryHashFile.CAPACITY);
             files.failWhen((operation, path, number) -> operation == failing && path.equals(FILE));
             assertEquals(5, blocksReadFor(some));
         }
         files.clearFaults();
         assertEquals(0, blocksReadFor(some));
+    }
+
+    @Test
+    void afterAFailedWriteSomeBlocksAreNotHashedForTheFile() throws IOException {
+        List<Receipt> one = puts.subList(0, 1);
+        files.failWhen((operation, path, number) -> operation == Operation.CREATE && path.equals(FILE));
+        blocksReadFor(one);
+        files.clearFaults();
+        blocksReadFor(Collections.nCopies(EntryHashFile.BLOCKS_SKIPPED_AFTER_FAILURE, one.get(0)));
+        assertFalse(files.exists(FILE));
+        assertEquals(1, blocksReadFor(one));
+        assertEquals(0, blocksReadFor(one));
     }
 
     @Test

@@ -5,7 +5,8 @@
 # shellcheck source=.ci/deploy/common.sh
 source "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 
-# The optimising compiler would keep the emulated processors busy for minutes after each start.
+# The optimising compiler would keep the emulated processors busy for minutes after each start. With it, jlink has also crashed
+# there, at the entry of a compiled method, which the JVM patches while other threads run.
 # shellcheck disable=SC2034 # used by the tests
 guest_java_options=-XX:TieredStopAtLevel=1
 

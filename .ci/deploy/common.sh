@@ -28,7 +28,7 @@ expect() {
 
 # await COMMAND...: repeats it until it succeeds. The limit is generous, because an emulator is up to thirty times slower.
 await() {
-    local deadline=$((SECONDS + 600))
+    local deadline=$((SECONDS + 1200))
     until "$@" > "$work/await.log" 2>&1; do
         ((SECONDS < deadline)) || fail "never true: $*"$'\n'"$(tail "$work/await.log")"
         sleep 2

@@ -13,6 +13,7 @@ import io.blockdb.raft.log.LogFiles;
 import io.blockdb.raft.membership.LifecycleRunner;
 import io.blockdb.raft.membership.RaftDirectory;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
@@ -21,6 +22,7 @@ import java.util.function.Supplier;
 import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.junit.jupiter.api.Test;
 
 /** What the simulation assumes of Ratis. The model and the real one pass the same tests. No lifecycle runs in them. */
@@ -57,10 +59,22 @@ public abstract class GroupContract {
         eventually(
                 "the leader has applied an entry",
                 () -> leader.info.get().details().appliedIndex() >= 0);
-        RaftGroupId id = leader.group.id();
-        part.replica.recordPoint(id, part.replica.copy(leader.info.get(), Set.of()));
-        part.group.enter(RaftGroup.valueOf(id));
+        eventually(name + " has copied the ledger", () -> tryCopy(part, leader));
+        part.group.enter(RaftGroup.valueOf(leader.group.id()));
         return part;
+    }
+
+    /** Returns false if the leader responds too late. The lifecycle then repeats the copy, and so must these tests. */
+    private static boolean tryCopy(Part part, Part leader) {
+        try {
+            part.replica.recordPoint(leader.group.id(), part.replica.copy(leader.info.get(), Set.of()));
+            return true;
+        } catch (IOException e) {
+            if (Status.fromThrowable(e).getCode() == Status.Code.DEADLINE_EXCEEDED) {
+                return false;
+            }
+            throw new UncheckedIOException(e);
+        }
     }
 
     private Part add(String name, Part leader) throws IOException {

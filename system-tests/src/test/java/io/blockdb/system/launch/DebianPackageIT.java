@@ -62,7 +62,7 @@ final class DebianPackageIT {
 
     @Test
     void itsSettingsLetARunningServerBeBackedUp() throws Exception {
-        String settings = Files.readString(root.resolve("etc/blockdb/blockdb.toml"));
+        String settings = Files.readString(root.resolve("usr/share/blockdb/blockdb.toml"));
         try (LaunchedServer server =
                 LaunchedServer.start(temp.resolve("served"), settings.replace("\"/var/", "\"" + root + "/var/"))) {
             CliHarness remote = new CliHarness(temp).unset("BLOCKDB_DATA_DIR").set("BLOCKDB_URL", server.url());

@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.List;
 import picocli.CommandLine;
 import picocli.CommandLine.Help.Ansi;
@@ -65,7 +66,13 @@ public final class Cli {
             session.out().claims(null);
         }
         err.flush();
-        return finish(code, help.toString(), debug(line));
+        code = finish(code, help.toString(), debug(line));
+        Path directory = ((RootCommand) line.getCommand()).usedDirectory();
+        // An interactive session is checked once, at its end.
+        if (directory != null && session.shared() == null) {
+            FileOwnerCheck.run(directory, session.messages());
+        }
+        return code;
     }
 
     /**

@@ -10,7 +10,7 @@ import java.util.Objects;
 public final class FileFailure {
     private FileFailure() {}
 
-    public static String text(Exception thrown) {
+    public static String text(Throwable thrown) {
         if (thrown instanceof FileSystemException file && file.getReason() == null) {
             String name = file.getFile();
             if (thrown instanceof NoSuchFileException) {

@@ -83,6 +83,7 @@ public final class RootCommand implements Callable<Integer> {
 
     private final SettingOptions settings;
     private final ConnectionSettings server;
+    private @Nullable Path usedDirectory;
 
     public RootCommand(CliSession session) {
         List<Setting<?>> ofEngine = new ArrayList<>(DatabaseSettings.TABLE.settings());
@@ -202,7 +203,14 @@ public final class RootCommand implements Callable<Integer> {
         if (directory.toString().isEmpty()) {
             throw new UsageException("--data-dir is empty");
         }
+        usedDirectory = directory;
         return directory;
+    }
+
+    /** The result of {@link #directory}, or null if the command has not needed it. */
+    @Nullable
+    public Path usedDirectory() {
+        return usedDirectory;
     }
 
     /** All settings of the command line, each with the origin of its value. */

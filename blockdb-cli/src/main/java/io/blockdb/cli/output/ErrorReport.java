@@ -4,6 +4,7 @@ import io.blockdb.client.wire.CallException;
 import io.blockdb.db.BackupRefusedException;
 import io.blockdb.db.DatabaseInUseException;
 import io.blockdb.db.RefusedException;
+import io.blockdb.io.FileOwner;
 import io.blockdb.service.ErrorCode;
 import io.blockdb.service.NoSuchMomentException;
 import io.blockdb.text.FileFailure;
@@ -118,7 +119,7 @@ public record ErrorReport(int code, String message, boolean bare) {
                     + "m, and run the command again";
         }
         if (thrown instanceof FileSystemException file && file.getReason() == null) {
-            return FileFailure.text(file);
+            return FileFailure.text(file) + FileOwner.note(file);
         }
         if (thrown instanceof CallException call && call.problem() != null) {
             String token =

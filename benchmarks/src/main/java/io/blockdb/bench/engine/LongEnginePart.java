@@ -1,19 +1,18 @@
 package io.blockdb.bench.engine;
 
+import io.blockdb.bench.run.Baseline;
 import io.blockdb.bench.run.Child;
 import io.blockdb.bench.run.Directories;
 import io.blockdb.bench.run.Part;
 import io.blockdb.bench.run.Results;
 import io.blockdb.bench.run.Sample;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -50,31 +49,13 @@ public final class LongEnginePart extends Part {
     @Option(names = "--seconds", description = "The duration of each mix, or 0 (default ${DEFAULT-VALUE}).")
     private double seconds = 60;
 
-    @Option(names = "--baseline", description = "The directory of another distribution, which also runs the load.")
-    private @Nullable Path baseline;
-
     @Option(
             names = "--default-table",
             description = "Only loads the default table and RocksDB, without gets and mixes.")
     private boolean onlyDefaultTable;
 
-    private final List<Path> baselineJars = new ArrayList<>();
-
     public LongEnginePart() {
         super("long-engine", Double.POSITIVE_INFINITY);
-    }
-
-    @Override
-    protected void check() throws IOException {
-        if (baseline != null && Files.isDirectory(baseline.resolve("lib"))) {
-            try (var jars = Files.newDirectoryStream(baseline.resolve("lib"), "blockdb-{storage,proof}-*.jar")) {
-                jars.forEach(baselineJars::add);
-            }
-        }
-        if (baseline != null && baselineJars.isEmpty()) {
-            throw new IOException(
-                    baseline + " has no lib/blockdb-storage-*.jar. Give --baseline an unpacked distribution.");
-        }
     }
 
     @Override
@@ -90,10 +71,10 @@ public final class LongEnginePart extends Part {
                 new Contender(ROCKSDB, List.of(), seconds),
                 new Contender(VERSIONED, List.of(), seconds),
                 new Contender(WRITE_ONCE, List.of(), 0)));
+        Baseline baseline = baseline();
         if (baseline != null) {
-            String name = "baseline " + baseline.toRealPath().getFileName();
-            all.add(1, new Contender(name, baselineJars, 0));
-            all.add(new Contender(name + DEFAULT_TABLE, baselineJars, 0));
+            all.add(1, new Contender(baseline.system(), baseline.engineJars(), seconds));
+            all.add(new Contender(baseline.system() + DEFAULT_TABLE, baseline.engineJars(), 0));
         }
         if (onlyDefaultTable) {
             all.removeIf(each -> !each.system.equals(ROCKSDB) && !each.system.endsWith(DEFAULT_TABLE));

@@ -59,7 +59,7 @@ record LongTables(Results engine, Results cluster) {
         return tables;
     }
 
-    /** The plot of each part that has results. */
+    /** The plot of each part that has results. A baseline is left out, since its lines would hide those of this build. */
     Map<String, String> plots() {
         Map<String, String> plots = new HashMap<>();
         if (!engine.samples().isEmpty()) {
@@ -68,10 +68,10 @@ record LongTables(Results engine, Results cluster) {
                     Plot.of(
                             Stream.concat(Stream.of(row(LongEnginePart.LOAD)), mixes())
                                     .toList(),
-                            engines()));
+                            List.of(VERSIONED, ROCKSDB, LongEnginePart.WRITE_ONCE)));
         }
         if (!cluster.samples().isEmpty()) {
-            plots.put("long-cluster", Plot.of(Measured.rows(cluster, ServersPart.BESIDE_ETCD), clusters()));
+            plots.put("long-cluster", Plot.of(Measured.rows(cluster, ServersPart.BESIDE_ETCD), List.of(BLOCKDB, ETCD)));
         }
         return plots;
     }

@@ -42,7 +42,7 @@ final class Plot {
         this.systems = systems;
     }
 
-    /** Draws the first round of some rows. The order of the systems decides their colors. */
+    /** Draws the first round of some rows, for these systems only. Their order decides their colors. */
     static String of(List<Measured> rows, List<String> systems) {
         Plot plot = new Plot(rows.size(), systems);
         for (int i = 0; i < systems.size(); i++) {
@@ -56,8 +56,9 @@ final class Plot {
     }
 
     private void row(Measured row, int top) {
-        List<Sample> lines =
-                row.samples().stream().filter(sample -> sample.round() == 1).toList();
+        List<Sample> lines = row.samples().stream()
+                .filter(sample -> sample.round() == 1 && systems.contains(sample.system()))
+                .toList();
         List<Point> points =
                 lines.stream().flatMap(line -> line.timeline().stream()).toList();
         LongSummaryStatistics micros = points.stream()

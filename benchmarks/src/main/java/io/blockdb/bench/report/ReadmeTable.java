@@ -9,6 +9,8 @@ import static io.blockdb.bench.servers.ServersPart.ETCD;
 
 import io.blockdb.bench.engine.LongEnginePart;
 import io.blockdb.bench.engine.Mix;
+import io.blockdb.bench.load.Protocol;
+import io.blockdb.bench.run.Baseline;
 import io.blockdb.bench.run.Figure;
 import io.blockdb.bench.run.Results;
 import io.blockdb.bench.servers.LongClusterPart;
@@ -18,13 +20,25 @@ import io.blockdb.bench.servers.Step;
 import io.blockdb.bench.servers.VerifiedPart;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** The one table of the README. The choice of rows is fixed, so a run cannot drop a loss. */
 record ReadmeTable(Results longEngine, Results server, Results cluster, Results longCluster, Results verified) {
     /** The name in its marker. */
     static final String NAME = "readme";
 
-    private record Line(String title, Measured row, Figure figure, String own, String rival) {}
+    /** The name in the marker of the table that compares the same rows with the baseline. */
+    static final String BASELINE = "readme-baseline";
+
+    /** @param variant what follows the baseline's name in the system that corresponds to {@code own} */
+    private record Line(String title, Measured row, Figure figure, String own, String rival, String variant) {
+        Optional<String> baseline() {
+            return row.systems().stream()
+                    .filter(Baseline::isBaseline)
+                    .filter(system -> variant.isEmpty() ? !system.contains(", ") : system.endsWith(variant))
+                    .findFirst();
+        }
+    }
 
     String text() {
         String table = new Table<>(lines(), Line::title)
@@ -44,6 +58,21 @@ record ReadmeTable(Results longEngine, Results server, Results cluster, Results 
                         "proofs", verified));
     }
 
+    /** The rows in which a baseline was measured too. */
+    String besideBaseline() {
+        List<Line> lines =
+                lines().stream().filter(line -> line.baseline().isPresent()).toList();
+        return new Table<>(lines, Line::title)
+                .column("BlockDB", line -> line.row.text(line.own, line.figure))
+                .column("baseline", line -> line.row.text(line.baseline().orElseThrow(), line.figure))
+                .column(
+                        "ratio",
+                        line -> line.row
+                                .gain(line.own, line.baseline().orElseThrow(), line.figure)
+                                .text(Figures::ratio))
+                .text();
+    }
+
     private List<Line> lines() {
         return List.of(
                 embedded(load(0.25), LongEnginePart.EARLY_LOAD, PER_SECOND, WRITE_ONCE),
@@ -56,7 +85,8 @@ record ReadmeTable(Results longEngine, Results server, Results cluster, Results 
                         new Measured(server, ServerPart.BESIDE_REDIS, Step.GET_64.title()),
                         PER_SECOND,
                         ServerPart.RESP,
-                        ServerPart.REDIS),
+                        ServerPart.REDIS,
+                        Protocol.RESP.name()),
                 withProof("proved gets a second, beside a writer", VerifiedPart.PROVED_GET + VerifiedPart.BESIDE),
                 withProof("verified writes a second", VerifiedPart.WRITE),
                 new Line(
@@ -64,7 +94,8 @@ record ReadmeTable(Results longEngine, Results server, Results cluster, Results 
                         new Measured(cluster, BESIDE_ETCD, Step.PUT_64.title()),
                         PER_SECOND,
                         ServersPart.GRPC,
-                        ETCD),
+                        ETCD,
+                        Protocol.GRPC.name()),
                 latency("median", Figure.P50_MICROS),
                 latency("p99", Figure.P99_MICROS));
     }
@@ -77,17 +108,24 @@ record ReadmeTable(Results longEngine, Results server, Results cluster, Results 
     }
 
     private Line embedded(String title, String row, Figure figure, String table) {
-        return new Line(
-                "embedded: " + title, new Measured(longEngine, LongEnginePart.GROUP, row), figure, table, ROCKSDB);
+        Measured measured = new Measured(longEngine, LongEnginePart.GROUP, row);
+        String variant = table.equals(WRITE_ONCE) ? LongEnginePart.DEFAULT_TABLE : "";
+        return new Line("embedded: " + title, measured, figure, table, ROCKSDB, variant);
     }
 
     private Line withProof(String title, String row) {
         Measured calls = new Measured(verified, VerifiedPart.CALLS, row);
-        return new Line("one server: " + title, calls, PER_SECOND, VerifiedPart.CHECKED, VerifiedPart.PLAIN);
+        return new Line(
+                "one server: " + title,
+                calls,
+                PER_SECOND,
+                VerifiedPart.CHECKED,
+                VerifiedPart.PLAIN,
+                VerifiedPart.CHECKED);
     }
 
     private Line latency(String title, Figure figure) {
         Measured puts = new Measured(longCluster, BESIDE_ETCD, LongClusterPart.PUTS);
-        return new Line("three members: latency of a put, " + title, puts, figure, LongClusterPart.BLOCKDB, ETCD);
+        return new Line("three members: latency of a put, " + title, puts, figure, LongClusterPart.BLOCKDB, ETCD, "");
     }
 }

@@ -42,9 +42,9 @@ public final class Report implements Callable<Integer> {
         tables.putAll(Tables.ofCompressed(read("compressed")));
         tables.putAll(new DiskTables(read("disk")).tables());
         tables.putAll(longRun.tables());
-        tables.put(
-                ReadmeTable.NAME,
-                new ReadmeTable(longRun.engine(), server, cluster, longRun.cluster(), verified).text());
+        ReadmeTable main = new ReadmeTable(longRun.engine(), server, cluster, longRun.cluster(), verified);
+        tables.put(ReadmeTable.NAME, main.text());
+        tables.put(ReadmeTable.BASELINE, main.besideBaseline());
         List<Path> pages = new ArrayList<>(
                 List.of(readme, docs.resolve("internals/performance.md"), docs.resolve("operate/shards.md")));
         DETAILS.forEach(page -> pages.add(docs.resolve("internals/performance/" + page + ".md")));

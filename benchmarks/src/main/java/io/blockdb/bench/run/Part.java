@@ -45,6 +45,13 @@ public abstract class Part implements Callable<Integer> {
     @Option(names = "--results", description = "The directory of the results (default ${DEFAULT-VALUE}).")
     private Path out = Path.of("benchmarks/results");
 
+    @Option(
+            names = "--baseline",
+            description = "The directory of another distribution. The parts with rows in the README measure it too.")
+    private @Nullable Path baselineDirectory;
+
+    private @Nullable Baseline baseline;
+
     private final String name;
     private final double defaultMinutes;
     private final Results results = Results.empty();
@@ -75,6 +82,7 @@ public abstract class Part implements Callable<Integer> {
     public final Integer call() throws IOException {
         try {
             check();
+            baseline = baselineDirectory == null ? null : Baseline.prepare(baselineDirectory);
         } catch (IOException e) {
             System.err.println(e.getMessage());
             return 1;
@@ -123,6 +131,11 @@ public abstract class Part implements Callable<Integer> {
     /** A directory that is empty at the start, and is deleted at the end. */
     public final Path directory() {
         return data.resolve(name);
+    }
+
+    /** Null without {@code --baseline}. */
+    protected final @Nullable Baseline baseline() {
+        return baseline;
     }
 
     /** A size or a duration: the usual one, or the one for {@code --quick}. */

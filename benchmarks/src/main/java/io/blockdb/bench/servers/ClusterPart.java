@@ -90,10 +90,22 @@ public final class ClusterPart extends ServersPart {
                 // The client's code is compiled in this JVM, which the warm-up of the members does not watch.
                 attempt("the warm-up of the Java client", () -> http.measure(row.step(), scaled(6, 0.3)));
             }
-            warmUp("three members", grpc.members(), rows, 1);
-            warmUp("one server", alone, rows, 0.15);
-            runOnce(etcd.members(), rows);
-            rounds(round -> takeTurns(BESIDE_ETCD, rows, round));
+            List<Contender> baseline = startBaseline(MEMBERS, Protocol.GRPC, Protocol.HTTP);
+            List<Row> all = withBaseline(rows, baseline);
+            warmUp("three members", grpc.members(), all, 1);
+            if (!baseline.isEmpty()) {
+                Contender first = baseline.get(0);
+                settle();
+                sample(EARLY, Step.PUT_16.title(), first.name(), 1, () -> early(first));
+                first.fill();
+                warmUp("three members of the baseline", first.members(), all, 1);
+            }
+            warmUp("one server", alone, all, 0.15);
+            runOnce(etcd.members(), all);
+            rounds(round -> takeTurns(BESIDE_ETCD, all, round));
+            if (!baseline.isEmpty()) {
+                baseline.get(0).members().close();
+            }
         }
     }
 

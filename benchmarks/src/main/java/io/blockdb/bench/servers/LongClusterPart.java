@@ -2,6 +2,7 @@ package io.blockdb.bench.servers;
 
 import io.blockdb.bench.load.FixedRate;
 import io.blockdb.bench.load.TlsClient;
+import io.blockdb.bench.run.Baseline;
 import io.blockdb.bench.run.Child;
 import io.blockdb.bench.run.Directories;
 import io.blockdb.bench.run.Figure;
@@ -22,7 +23,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -59,9 +59,6 @@ public final class LongClusterPart extends ServersPart {
     @Option(names = "--rate", description = "Puts a second (default ${DEFAULT-VALUE}).")
     private int rate = 500;
 
-    @Option(names = "--baseline", description = "The directory of another distribution, whose cluster takes turns too.")
-    private @Nullable Path baseline;
-
     @Option(names = "--etcd-warmup", description = "The seconds of etcd's warm-up (default ${DEFAULT-VALUE}).")
     private double etcdWarmup = 10;
 
@@ -83,14 +80,6 @@ public final class LongClusterPart extends ServersPart {
     }
 
     @Override
-    protected void check() throws IOException {
-        super.check();
-        if (baseline != null && !Files.isExecutable(baseline.resolve("bin/blockdb-server"))) {
-            throw new IOException(baseline + " has no bin/blockdb-server. Give --baseline an unpacked distribution.");
-        }
-    }
-
-    @Override
     void compare() throws Exception {
         rate = (int) scaled(rate, 50);
         etcdWarmup = scaled(etcdWarmup, 1);
@@ -101,12 +90,9 @@ public final class LongClusterPart extends ServersPart {
         fact("load during a rolling restart", "at least " + restartSeconds + " s");
         Subject etcd = new Subject(ETCD, Product.ETCD, blockdb());
         List<Subject> all = new ArrayList<>(List.of(etcd, new Subject(BLOCKDB, Product.BLOCKDB, blockdb())));
+        Baseline baseline = baseline();
         if (baseline != null) {
-            Path home = baseline.toAbsolutePath().normalize();
-            Path server = home.resolve("bin/blockdb-server");
-            // Otherwise its first start would make the class archive during a measurement.
-            Child.output(server.resolveSibling("blockdb-cds").toString());
-            all.add(new Subject("baseline " + home.getFileName(), Product.BLOCKDB, server));
+            all.add(new Subject(baseline.system(), Product.BLOCKDB, baseline.server()));
         }
         warmUpClient(etcd);
         rounds(1, round -> {

@@ -69,15 +69,24 @@ public final class ServerPart extends ServersPart {
                     Step.GET_64,
                     Step.GET_PIPELINED));
         });
-        warmUp(
-                "one server",
-                own,
-                Stream.concat(besideEtcd.stream(), besideRedis.stream()).toList(),
-                1);
-        runOnce(etcd.members(), besideEtcd);
+        List<Contender> baseline = startBaseline(1, Protocol.GRPC, Protocol.HTTP, Protocol.RESP);
+        for (Contender each : baseline) {
+            // HTTP reads the keys that gRPC has put.
+            if (each.protocol() != Protocol.HTTP) {
+                each.fill();
+            }
+        }
+        List<Row> etcdRows = withBaseline(besideEtcd, baseline);
+        List<Row> redisRows = withBaseline(besideRedis, baseline);
+        List<Row> all = Stream.concat(etcdRows.stream(), redisRows.stream()).toList();
+        warmUp("one server", own, all, 1);
+        if (!baseline.isEmpty()) {
+            warmUp("one server of the baseline", baseline.get(0).members(), all, 1);
+        }
+        runOnce(etcd.members(), etcdRows);
         rounds(round -> {
-            takeTurns(BESIDE_ETCD, besideEtcd, round);
-            takeTurns(BESIDE_REDIS, besideRedis, round);
+            takeTurns(BESIDE_ETCD, etcdRows, round);
+            takeTurns(BESIDE_REDIS, redisRows, round);
         });
         stream(own.addresses(Protocol.GRPC).get(0));
     }

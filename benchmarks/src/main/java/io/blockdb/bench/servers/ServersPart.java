@@ -1,5 +1,7 @@
 package io.blockdb.bench.servers;
 
+import io.blockdb.bench.load.Protocol;
+import io.blockdb.bench.run.Baseline;
 import io.blockdb.bench.run.Child;
 import io.blockdb.bench.run.Figure;
 import io.blockdb.bench.run.Part;
@@ -11,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import picocli.CommandLine.Option;
 
 /** What the parts with servers share: the programs, the warm-up, and taking turns. */
@@ -148,6 +151,31 @@ public abstract class ServersPart extends Part {
         return shards == 1
                 ? start(Product.BLOCKDB, count, blockdb.toString())
                 : start(Product.BLOCKDB, count, blockdb.toString(), "--shards=" + shards);
+    }
+
+    /** Starts the baseline's servers, and returns one contender for each protocol. Returns none without a baseline. */
+    final List<Contender> startBaseline(int count, Protocol... protocols) throws IOException, InterruptedException {
+        Baseline baseline = baseline();
+        if (baseline == null) {
+            return List.of();
+        }
+        Members members = start(Product.BLOCKDB, count, baseline.server().toString());
+        return Stream.of(protocols)
+                .map(protocol -> new Contender(baseline.system(protocol.name()), members, protocol))
+                .toList();
+    }
+
+    /** Adds to each row those of the baseline's contenders whose protocol this build uses there, so that both get the same load. */
+    static List<Row> withBaseline(List<Row> rows, List<Contender> ofBaseline) {
+        List<Row> extended = new ArrayList<>();
+        for (Row row : rows) {
+            List<Protocol> used =
+                    row.contenders().stream().map(Contender::protocol).toList();
+            Stream<Contender> added = ofBaseline.stream().filter(each -> used.contains(each.protocol()));
+            extended.add(new Row(
+                    row.step(), Stream.concat(row.contenders().stream(), added).toList()));
+        }
+        return extended;
     }
 
     /** The time until a server with a new directory is ready. */

@@ -1,6 +1,7 @@
 package io.blockdb.bench.servers;
 
 import io.blockdb.bench.load.Entries;
+import io.blockdb.bench.run.Baseline;
 import io.blockdb.bench.run.Child;
 import io.blockdb.bench.run.Figure;
 import io.blockdb.bench.run.Part;
@@ -18,6 +19,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -85,6 +87,10 @@ public final class VerifiedPart extends Part {
     private record Row(
             String title, boolean script, Callable<Map<Figure, Double>> plain, Callable<Map<Figure, Double>> checked) {}
 
+    private interface Comparison {
+        void run(List<Row> rows) throws Exception;
+    }
+
     public VerifiedPart() {
         super("verified", 10);
     }
@@ -114,7 +120,7 @@ public final class VerifiedPart extends Part {
             return;
         }
         sample(SPACE, title, STORED, 1, () -> {
-            try (Members members = members(count, port)) {
+            try (Members members = members(blockdb, count, port)) {
                 members.start();
                 // A stop writes the index only after more than 1 MiB of ledger.
                 double writes = scaled(6_000, 100);
@@ -134,10 +140,22 @@ public final class VerifiedPart extends Part {
     }
 
     private void alone() throws Exception {
-        try (Members server = members(1, port)) {
+        Baseline baseline = baseline();
+        withRows(blockdb, port, rows -> {
+            if (baseline == null) {
+                compare(rows, List.of());
+            } else {
+                withRows(baseline.server(), port + 1, ofBaseline -> compare(rows, ofBaseline));
+            }
+        });
+    }
+
+    /** Starts and fills one server, and offers its rows while it runs. The clients are always those of this build. */
+    private void withRows(Path program, int first, Comparison comparison) throws Exception {
+        try (Members server = members(program, 1, first)) {
             server.start();
-            try (BlockDbClient client = client(1, port);
-                    BlockDbClient other = client(1, port)) {
+            try (BlockDbClient client = client(1, first);
+                    BlockDbClient other = client(1, first)) {
                 fill(client);
                 Supplier<?> get = () -> client.get(stored()).orElseThrow();
                 Supplier<?> verified =
@@ -151,7 +169,7 @@ public final class VerifiedPart extends Part {
                 Supplier<?> verifiedWrite = () -> client.verified().put(fresh("written"), value());
                 Supplier<?> scan = () -> count(client.scan(Scan.of("default").prefix(prefix())));
                 String key = client.verifierKeys().get(0);
-                compare(
+                comparison.run(List.of(
                         row(GET, server, THREADS, get, verified),
                         beside(row(GET + BESIDE, server, THREADS, get, verified), put),
                         beside(row(GET + BESIDE + " of another client", server, THREADS, get, verified), otherPut),
@@ -170,10 +188,10 @@ public final class VerifiedPart extends Part {
                                 1,
                                 scan,
                                 () -> count(client.proved().scan("default", prefix()))),
-                        script(GET + " in Python, one at a time", key, "python3", "benchmarks/clients/gets.py"),
-                        script(GET + " in JavaScript", key, "node", "benchmarks/clients/gets.mjs"),
+                        script(GET + " in Python, one at a time", first, key, "python3", "benchmarks/clients/gets.py"),
+                        script(GET + " in JavaScript", first, key, "node", "benchmarks/clients/gets.mjs"),
                         row(WRITE, server, THREADS, write, verifiedWrite),
-                        row(WRITE + ", one at a time", server, 1, write, verifiedWrite));
+                        row(WRITE + ", one at a time", server, 1, write, verifiedWrite)));
             }
         }
     }
@@ -182,21 +200,22 @@ public final class VerifiedPart extends Part {
         if (!CLUSTER_WRITE.matches(wanted)) {
             return;
         }
-        try (Members members = members(3, port + 1)) {
+        try (Members members = members(blockdb, 3, port + 1)) {
             members.start();
             try (BlockDbClient client = client(3, port + 1)) {
-                compare(row(
+                Row write = row(
                         CLUSTER_WRITE,
                         members,
                         THREADS,
                         () -> client.put(fresh("written"), value()),
-                        () -> client.verified().put(fresh("written"), value())));
+                        () -> client.verified().put(fresh("written"), value()));
+                compare(List.of(write), List.of());
             }
         }
     }
 
-    private Members members(int count, int first) {
-        return new Members(Product.BLOCKDB, count, directory().resolve("port-" + first), first, blockdb.toString());
+    private Members members(Path program, int count, int first) {
+        return new Members(Product.BLOCKDB, count, directory().resolve("port-" + first), first, program.toString());
     }
 
     /** A client that requires the signatures of a majority. Each member adds its key soon after its start. */
@@ -249,13 +268,41 @@ public final class VerifiedPart extends Part {
         return value;
     }
 
-    private void compare(Row... all) throws Exception {
-        List<Row> rows =
-                List.of(all).stream().filter(row -> row.title.matches(wanted)).toList();
-        List<Row> warmed = rows.stream().filter(row -> !row.script).toList();
+    /** @param ofBaseline the same rows on the baseline's server, or none */
+    private void compare(List<Row> all, List<Row> ofBaseline) throws Exception {
+        warmUp(all);
+        warmUp(ofBaseline);
+        Baseline baseline = baseline();
+        rounds(round -> {
+            for (int i = 0; i < all.size(); i++) {
+                Row row = all.get(i);
+                if (!row.title.matches(wanted)) {
+                    continue;
+                }
+                Map<String, Callable<Map<Figure, Double>>> systems = new LinkedHashMap<>();
+                systems.put(PLAIN, row.plain);
+                systems.put(CHECKED, row.checked);
+                if (!row.script) {
+                    systems.put(JDK_ONLY, () -> withoutBouncyCastle(row.checked));
+                }
+                if (baseline != null && !ofBaseline.isEmpty()) {
+                    systems.put(baseline.system(PLAIN), ofBaseline.get(i).plain);
+                    systems.put(baseline.system(CHECKED), ofBaseline.get(i).checked);
+                }
+                for (var system : turns(List.copyOf(systems.entrySet()), round)) {
+                    sample(CALLS, row.title, system.getKey(), round, system.getValue());
+                }
+            }
+        });
+    }
+
+    private void warmUp(List<Row> all) {
+        List<Row> rows = all.stream()
+                .filter(row -> !row.script && row.title.matches(wanted))
+                .toList();
         // A checked call has more code to compile and runs less often, so it gets two turns of three.
-        for (double left = scaled(warmup, 0); left > 0 && !warmed.isEmpty(); ) {
-            for (Row row : warmed) {
+        for (double left = scaled(warmup, 0); left > 0 && !rows.isEmpty(); ) {
+            for (Row row : rows) {
                 attempt("the warm-up of " + row.title, () -> {
                     row.checked.call();
                     row.plain.call();
@@ -264,23 +311,6 @@ public final class VerifiedPart extends Part {
                 left -= 3 * seconds;
             }
         }
-        rounds(round -> {
-            for (Row row : rows) {
-                List<String> systems = row.script ? List.of(PLAIN, CHECKED) : List.of(PLAIN, CHECKED, JDK_ONLY);
-                for (String system : turns(systems, round)) {
-                    sample(
-                            CALLS,
-                            row.title,
-                            system,
-                            round,
-                            switch (system) {
-                                case PLAIN -> row.plain;
-                                case CHECKED -> row.checked;
-                                default -> () -> withoutBouncyCastle(row.checked);
-                            });
-                }
-            }
-        });
     }
 
     private static Map<Figure, Double> withoutBouncyCastle(Callable<Map<Figure, Double>> measurement) throws Exception {
@@ -339,13 +369,18 @@ public final class VerifiedPart extends Part {
     }
 
     /** A program that warms up, and prints its calls a second. */
-    private Row script(String title, String key, String program, String file) {
-        return new Row(title, true, () -> run(key, program, file, "plain"), () -> run(key, program, file, "verified"));
+    private Row script(String title, int server, String key, String program, String file) {
+        return new Row(
+                title,
+                true,
+                () -> run(server, key, program, file, "plain"),
+                () -> run(server, key, program, file, "verified"));
     }
 
-    private Map<Figure, Double> run(String key, String program, String file, String call) throws IOException {
+    private Map<Figure, Double> run(int server, String key, String program, String file, String call)
+            throws IOException {
         String duration = Double.toString(scaled(seconds, 0.2));
-        String rate = Child.output(program, file, Product.url(port), key, Integer.toString(entries), duration, call);
+        String rate = Child.output(program, file, Product.url(server), key, Integer.toString(entries), duration, call);
         return Map.of(Figure.PER_SECOND, Double.parseDouble(rate));
     }
 }

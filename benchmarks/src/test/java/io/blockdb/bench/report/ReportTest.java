@@ -14,6 +14,7 @@ import io.blockdb.bench.run.Timeline.Point;
 import io.blockdb.bench.servers.ForwardingPart;
 import io.blockdb.bench.servers.LongClusterPart;
 import io.blockdb.bench.servers.ServersPart;
+import io.blockdb.bench.servers.Step;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -114,6 +115,40 @@ class ReportTest {
         assertTrue(pages.contains("| puts in batches of 1,000 | 600 | 150 | 300 | 500 | 4.00 | 1.20 |\n"), pages);
     }
 
+    @Test
+    void eachRowOfTheReadmeIsComparedWithItsOwnVariantOfTheBaseline() throws IOException {
+        save(
+                "long-engine",
+                "new",
+                load("baseline 1", 500),
+                load("BlockDB, default table", 300),
+                load("baseline 1, default table", 200));
+        save(
+                "cluster",
+                "new",
+                puts("baseline 1, HTTP", 100),
+                puts("baseline 1, GRPC", 800),
+                puts(ServersPart.GRPC, 400));
+        save(
+                "long-cluster",
+                "new",
+                fixedRate(ServersPart.BESIDE_ETCD, "BlockDB", 2e3, Figure.FAILED, 0),
+                fixedRate(ServersPart.BESIDE_ETCD, "baseline 1", 8e3, Figure.FAILED, 0));
+
+        String pages = report();
+
+        for (String line : List.of(
+                "into the default table | 300 | 200 | 1.50 |",
+                "| three members: puts a second | 400 | 800 | 0.50 |",
+                "| three members: latency of a put, p99 | 2 ms | 8 ms | 4.00 |")) {
+            assertTrue(pages.contains(line + "\n"), line);
+        }
+    }
+
+    private static Sample puts(String system, double rate) {
+        return new Sample(ServersPart.BESIDE_ETCD, Step.PUT_64.title(), system, 1, Map.of(Figure.PER_SECOND, rate));
+    }
+
     private static Sample load(String system, double rate) {
         return new Sample(LongEnginePart.GROUP, LongEnginePart.LOAD, system, 1, Map.of(Figure.PER_SECOND, rate));
     }
@@ -129,6 +164,7 @@ class ReportTest {
                 new Sample(group, LongEnginePart.LOAD, "RocksDB", 1, Map.of(Figure.PER_SECOND, 150.0)),
                 new Sample(group, LongEnginePart.LOAD, "baseline 1", 1, Map.of(Figure.PER_SECOND, 100.0)),
                 load("BlockDB, default table", 225),
+                new Sample(group, LongEnginePart.LOAD, "baseline 1, default table", 1, Map.of(), stall),
                 new Sample(group, LongEnginePart.SPACE, "BlockDB, default table", 1, Map.of(Figure.BYTES, 200.0)),
                 new Sample(group, LongEnginePart.SPACE, "RocksDB", 1, Map.of(Figure.BYTES, 100.0)));
         save(
@@ -253,7 +289,9 @@ class ReportTest {
         tables.putAll(Tables.ofCompressed(engine));
         tables.putAll(new DiskTables(engine).tables());
         tables.putAll(new LongTables(engine, engine).tables());
-        tables.put(ReadmeTable.NAME, new ReadmeTable(engine, engine, engine, engine, engine).text());
+        ReadmeTable main = new ReadmeTable(engine, engine, engine, engine, engine);
+        tables.put(ReadmeTable.NAME, main.text());
+        tables.put(ReadmeTable.BASELINE, main.besideBaseline());
         assertEquals(
                 tables.keySet(),
                 Pattern.compile("<!-- table (\\S+) -->\n\n[^<]+\n<!-- end -->")

@@ -10,6 +10,7 @@ import io.blockdb.db.NoDatabaseException;
 import io.blockdb.db.NotADatabaseException;
 import io.blockdb.db.OpeningCancelledException;
 import io.blockdb.db.Options;
+import io.blockdb.db.format.DataDirectory;
 import io.blockdb.io.LockLostException;
 import io.blockdb.server.config.FileErrorText;
 import java.io.IOException;
@@ -36,7 +37,7 @@ import org.slf4j.LoggerFactory;
  * </ol>
  *
  * <p>A damaged ledger is opened read-only and stays so, because only a person can repair it. A database that has lost its
- * lock is closed, and stays so.
+ * lock is closed, and stays so. A database that was restored to the past stays open for reading until its mark is deleted.
  *
  * <p>Threading: a thread of its own opens and closes the database. All methods may be called from any thread.
  */
@@ -288,6 +289,10 @@ final class DatabaseSupervisor {
             LOG.error("{} rejects writes after a write failure, and will be reopened", directory, failure);
         }
         try {
+            if (failure == null && held != null && isRestoredToThePast()) {
+                // Opening for writing would be refused again, and closing would interrupt the readers.
+                return WATCH_MILLIS;
+            }
             probe.check();
             closeFailed(held, "the database is being opened again after a failed write");
             open();
@@ -299,6 +304,11 @@ final class DatabaseSupervisor {
             trouble = "the database rejects writes until it can be reopened (retrying): " + FileErrorText.text(e);
             return wait;
         }
+    }
+
+    private boolean isRestoredToThePast() throws IOException {
+        return !DataDirectory.refusalOfPast(options.environment().fileSystem(), directory)
+                .isEmpty();
     }
 
     /** Closes the database that accepts no more writes. Closing may report the same failure again. */

@@ -22,6 +22,7 @@ import io.blockdb.db.OutcomeUnknownException;
 import io.blockdb.db.ReadOnlyException;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.db.WriteBatch;
+import io.blockdb.db.format.DataDirectory;
 import io.blockdb.ledger.DiskFullException;
 import io.blockdb.server.node.FaultyDisk.Operation;
 import io.blockdb.server.node.NodeStatus.State;
@@ -276,6 +277,29 @@ class EmbeddedNodeTest {
         disk.heal();
         awaitState(State.SERVING);
         put("c");
+    }
+
+    @Test
+    @Tag("gate")
+    void aRestoreToThePastStaysOpenUntilItsMarkIsDeleted() throws IOException {
+        open();
+        put("a");
+        node.close();
+        DataDirectory.markAsPast(disk, directory());
+        Path mark = DataDirectory.pastMarkIn(directory());
+
+        open();
+        BlockDb served = node.database();
+        int checks = disk.existenceChecks(mark);
+        await("two more attempts to open it for writing", () -> disk.existenceChecks(mark) >= checks + 2);
+        assertEquals(1, node.openings());
+        assertArrayEquals(bytes("value of a"), served.get(bytes("a")));
+        String refusal = assertThrows(ReadOnlyException.class, () -> put("b")).getMessage();
+        assertTrue(refusal.contains("would fork the ledger"), refusal);
+
+        Files.delete(mark);
+        awaitState(State.SERVING);
+        put("b");
     }
 
     @Test

@@ -12,7 +12,9 @@ import io.blockdb.testing.HangingRaftLog;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
@@ -24,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class FaultyDisk implements FileSystem {
     private final FileSystem real = new DiskFileSystem();
+    private final Map<Path, Integer> existenceChecks = new ConcurrentHashMap<>();
     private volatile Rule rule = (operation, file) -> false;
     private volatile long usable = -1;
     private volatile long usableForLedger = -1;
@@ -63,6 +66,11 @@ public final class FaultyDisk implements FileSystem {
     /** From now on nothing fails. */
     public void heal() {
         rule = (operation, file) -> false;
+    }
+
+    /** How often somebody has asked whether this file exists. */
+    public int existenceChecks(Path file) {
+        return existenceChecks.getOrDefault(file, 0);
     }
 
     /** What is said to be free; -1: what is. */
@@ -188,6 +196,7 @@ public final class FaultyDisk implements FileSystem {
 
     @Override
     public boolean exists(Path path) throws IOException {
+        existenceChecks.merge(path, 1, Integer::sum);
         return real.exists(path);
     }
 

@@ -46,7 +46,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -386,11 +385,13 @@ class BulkErasureTest {
         long sstables = filesIn(crashed, INDEX).stream()
                 .filter(BulkErasureTest::isSstable)
                 .count();
-        Set<Path> opened = ConcurrentHashMap.newKeySet();
+        // A compaction may begin before the open returns. It reads its files in another thread, and they do not count.
+        Thread opener = Thread.currentThread();
+        Set<Path> opened = new HashSet<>();
         crashed.failWhen((operation, path, number) -> {
             boolean opens =
                     operation == MemoryFileSystem.Operation.OPEN_READ || operation == MemoryFileSystem.Operation.MAP;
-            if (opens && isSstable(path)) {
+            if (opens && isSstable(path) && opener.equals(Thread.currentThread())) {
                 opened.add(path);
             }
             return false;

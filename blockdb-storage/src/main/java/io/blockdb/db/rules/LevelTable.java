@@ -22,7 +22,7 @@ public final class LevelTable extends SystemTable {
     public static final int FIRST = 1;
 
     /** Name and version of this program. */
-    public static final String WRITER = "blockdb 0.5.0";
+    public static final String WRITER = "blockdb 0.6.0";
 
     public static final byte[] KEY = "level".getBytes(StandardCharsets.US_ASCII);
 

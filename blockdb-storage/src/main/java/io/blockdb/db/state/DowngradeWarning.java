@@ -28,7 +28,8 @@ public final class DowngradeWarning {
             new Release("0.2", 8, false),
             new Release("0.3", 9, false),
             new Release("0.4", 9, false),
-            new Release("0.5", 11, true));
+            new Release("0.5", 11, true),
+            new Release("0.6", 11, true));
 
     private final Ledger ledger;
     private final AtomicReference<@Nullable String> pending = new AtomicReference<>();

@@ -26,7 +26,7 @@ import io.blockdb.db.RetentionRule;
 import io.blockdb.db.RevisionScope;
 import io.blockdb.db.TableSize;
 import io.blockdb.db.VerifyScope;
-import io.blockdb.service.Moment;
+import io.blockdb.service.StoreSnapshot;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Collections;
@@ -144,7 +144,8 @@ public final class Admin {
     /** The approximate size of each table whose size the caller may know. */
     public Map<String, TableSize> tableSizes() {
         Map<String, TableSize> sizes = new TreeMap<>();
-        for (Moment.Table table : runner.call(EntryCalls.tables(null, true)).tables()) {
+        for (StoreSnapshot.Table table :
+                runner.call(EntryCalls.tables(null, true)).tables()) {
             if (table.size() != null) {
                 sizes.put(table.info().name().toString(), table.size());
             }
@@ -218,7 +219,8 @@ public final class Admin {
     /** The retention rule of each table that has one, and that the caller may use. */
     public Map<String, RetentionRule> retentionRules() {
         Map<String, RetentionRule> rules = new TreeMap<>();
-        for (Moment.Table table : runner.call(EntryCalls.tables(null, false)).tables()) {
+        for (StoreSnapshot.Table table :
+                runner.call(EntryCalls.tables(null, false)).tables()) {
             if (!table.retention().equals(RetentionRule.NONE)) {
                 rules.put(table.info().name().toString(), table.retention());
             }

@@ -31,7 +31,7 @@ import io.blockdb.proof.VerifierKey;
 import io.blockdb.records.LedgerException.Reason;
 import io.blockdb.service.Cut;
 import io.blockdb.service.ErrorCode;
-import io.blockdb.service.Moment;
+import io.blockdb.service.StoreSnapshot;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -61,7 +61,7 @@ final class RemoteBackend implements Backend {
     private volatile Tables tables = new Tables(Map.of(), 0);
     private volatile boolean mayLoseWrites = true;
 
-    private record Tables(Map<String, Moment.Table> created, long listedNanos) {}
+    private record Tables(Map<String, StoreSnapshot.Table> created, long listedNanos) {}
 
     RemoteBackend(BlockDbClient client) {
         this.client = client;
@@ -70,7 +70,7 @@ final class RemoteBackend implements Backend {
 
     @Override
     public Optional<TableInfo> table(String name) {
-        return listed(name).map(Moment.Table::info);
+        return listed(name).map(StoreSnapshot.Table::info);
     }
 
     @Override
@@ -78,10 +78,10 @@ final class RemoteBackend implements Backend {
         return listed(table).map(found -> found.retention().eraseAfter()).orElse(Duration.ZERO);
     }
 
-    private Optional<Moment.Table> listed(String name) {
+    private Optional<StoreSnapshot.Table> listed(String name) {
         Tables known = tables;
         if (!known.created().containsKey(name) || System.nanoTime() - known.listedNanos() > TABLES_NANOS) {
-            Map<String, Moment.Table> created =
+            Map<String, StoreSnapshot.Table> created =
                     call(() -> client.call(EntryCalls.tables(null, false))).tables().stream()
                             .filter(table -> table.info().declared())
                             .collect(Collectors.toMap(

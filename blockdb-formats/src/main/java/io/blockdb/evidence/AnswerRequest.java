@@ -11,10 +11,10 @@ import io.blockdb.service.ActivityResult;
 import io.blockdb.service.DatedCut;
 import io.blockdb.service.DiffResult;
 import io.blockdb.service.EntryDetail;
-import io.blockdb.service.Moment;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.service.SearchResultPage;
 import io.blockdb.service.Store;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.service.Task;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -59,7 +59,7 @@ public record AnswerRequest(
         List<String> authors = question.diff().authors();
         // Only the changes themselves show that an end user was taken for a principal. The moments need no key.
         KeyRange keys = authors.isEmpty() ? KeyRange.between(new byte[1], new byte[1]) : question.range();
-        Moment end = Task.await(store.read(EvidenceQuestion.point(question.to())));
+        StoreSnapshot end = Task.await(store.read(EvidenceQuestion.point(question.to())));
         DiffResult resolved = end.diff(
                 question.from() == null ? null : EvidenceQuestion.point(question.from()),
                 DiffQuery.of(question.table())
@@ -117,7 +117,7 @@ public record AnswerRequest(
     }
 
     private static List<String> leftOutOfDiff(
-            Moment end, @Nullable ReadPoint start, EvidenceQuestion question, EvidenceRights rights)
+            StoreSnapshot end, @Nullable ReadPoint start, EvidenceQuestion question, EvidenceRights rights)
             throws IOException {
         byte[] next = null;
         DiffResult result;
@@ -129,7 +129,7 @@ public record AnswerRequest(
     }
 
     private static List<String> leftOutOfLog(
-            Moment end, @Nullable ReadPoint start, EvidenceQuestion question, EvidenceRights rights)
+            StoreSnapshot end, @Nullable ReadPoint start, EvidenceQuestion question, EvidenceRights rights)
             throws IOException {
         String cursor = null;
         ActivityResult result;
@@ -156,7 +156,7 @@ public record AnswerRequest(
     }
 
     private static List<Hits.Gap> gapsOfEmptyDiff(
-            Moment end, @Nullable ReadPoint start, EvidenceQuestion question, EvidenceRights rights)
+            StoreSnapshot end, @Nullable ReadPoint start, EvidenceQuestion question, EvidenceRights rights)
             throws IOException {
         DiffTotals totals = DiffTotals.NONE;
         byte[] next = null;
@@ -173,7 +173,7 @@ public record AnswerRequest(
     }
 
     private static List<Hits.Gap> gapsOfEmptyLog(
-            Moment end, @Nullable ReadPoint start, EvidenceQuestion question, EvidenceRights rights)
+            StoreSnapshot end, @Nullable ReadPoint start, EvidenceQuestion question, EvidenceRights rights)
             throws IOException {
         DiffTotals totals = DiffTotals.NONE;
         String cursor = null;

@@ -14,10 +14,10 @@ import io.blockdb.proof.ShardLayout;
 import io.blockdb.service.Cut;
 import io.blockdb.service.Entry;
 import io.blockdb.service.EntryDetail;
-import io.blockdb.service.Moment;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.service.Recording;
 import io.blockdb.service.Store;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.service.Task;
 import java.io.IOException;
 import java.time.Duration;
@@ -182,7 +182,7 @@ public final class EvidenceAudit {
      * @return false if the question asks for an author by a name that cannot be compared
      */
     private boolean compareNames(Map<String, String> shown, Map<String, String> present) throws IOException {
-        Moment first = Task.await(ledgers.get(0).read(ReadPoint.NOW));
+        StoreSnapshot first = Task.await(ledgers.get(0).read(ReadPoint.NOW));
         boolean authorIsKnown = true;
         for (Map.Entry<String, String> each : shown.entrySet()) {
             String name = each.getValue();
@@ -205,7 +205,7 @@ public final class EvidenceAudit {
         return authorIsKnown;
     }
 
-    private static @Nullable String recordedName(Moment first, String id) throws IOException {
+    private static @Nullable String recordedName(StoreSnapshot first, String id) throws IOException {
         byte[] key = id.getBytes(UTF_8);
         Entry entry =
                 PrincipalsTable.isPrincipal(key) ? first.get(SystemTables.PRINCIPALS, key, EntryDetail.VALUE) : null;

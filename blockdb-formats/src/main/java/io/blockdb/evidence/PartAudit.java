@@ -11,7 +11,7 @@ import io.blockdb.db.Query;
 import io.blockdb.db.RecordChange;
 import io.blockdb.db.RecordChange.Kind;
 import io.blockdb.db.format.SystemTables;
-import io.blockdb.db.rules.LevelTable;
+import io.blockdb.db.rules.FeatureVersionTable;
 import io.blockdb.proof.ProvedEntry;
 import io.blockdb.service.ActivityRequest;
 import io.blockdb.service.ActivityResult;
@@ -19,11 +19,11 @@ import io.blockdb.service.Cut;
 import io.blockdb.service.Entry;
 import io.blockdb.service.EntryDetail;
 import io.blockdb.service.LocalStore;
-import io.blockdb.service.Moment;
 import io.blockdb.service.NoSuchMomentException;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.service.SearchResultPage;
 import io.blockdb.service.Store;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.service.Task;
 import java.io.IOException;
 import java.util.Arrays;
@@ -56,7 +56,7 @@ final class PartAudit {
     private final AuditFindings findings;
     private final TableName table;
     private final NavigableMap<byte[], List<Evidence.Revision>> records;
-    private final Moment now;
+    private final StoreSnapshot now;
     private final long blocks;
 
     /** The period, as the ledger has it. */
@@ -152,8 +152,8 @@ final class PartAudit {
         try {
             return Task.await(ledger.read(ReadPoint.NOW.time(time))).cut().height(0) + 1;
         } catch (NoSuchMomentException beforeBlock0OrInTheFuture) {
-            Moment now = Task.await(ledger.read(ReadPoint.NOW));
-            Entry first = now.history(SystemTables.FORMAT, LevelTable.KEY, 0, 1, HISTORY_BYTES)
+            StoreSnapshot now = Task.await(ledger.read(ReadPoint.NOW));
+            Entry first = now.history(SystemTables.FORMAT, FeatureVersionTable.KEY, 0, 1, HISTORY_BYTES)
                     .revisions()
                     .get(0);
             return time < first.requirePlace().timestamp() ? 1 : now.cut().height(0) + 1;
@@ -292,7 +292,7 @@ final class PartAudit {
     }
 
     private void askChanges(DiffQuery first, long fromTime, long toTime, boolean erasuresAdd) throws IOException {
-        Moment last = Task.await(ledger.read(after(end, toTime)));
+        StoreSnapshot last = Task.await(ledger.read(after(end, toTime)));
         DiffQuery query = first;
         do {
             DiffPage page =
@@ -313,7 +313,7 @@ final class PartAudit {
     }
 
     private void askHits(Query first, KeyRange keys, long time) throws IOException {
-        Moment state = Task.await(ledger.read(after(end, time).sinceExpired(true)));
+        StoreSnapshot state = Task.await(ledger.read(after(end, time).sinceExpired(true)));
         // A server refuses a search without a limit.
         Query query = ledger instanceof LocalStore ? first : first.scanMax(Query.SCAN_MAX);
         do {
@@ -362,7 +362,7 @@ final class PartAudit {
     /** Whether a value that the filters read for a row was erased after the period. */
     private boolean wasErasedLater(Row row) throws IOException {
         for (long next = Math.max(0, row.oldest); next >= 0 && firstLaterErasure < Long.MAX_VALUE; ) {
-            Moment.History page = now.history(table, row.key, next, HISTORY_ENTRIES, HISTORY_BYTES);
+            StoreSnapshot.History page = now.history(table, row.key, next, HISTORY_ENTRIES, HISTORY_BYTES);
             for (Entry entry : page.revisions()) {
                 if (entry.requirePlace().height() >= end
                         || (row.sequence >= 0 && entry.revision().sequence() > row.sequence)) {

@@ -5,9 +5,9 @@ import io.blockdb.db.IndexInfo;
 import io.blockdb.db.Operation;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.WriteBatch;
-import io.blockdb.service.Moment;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.service.Store;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.service.Task;
 import java.io.IOException;
 import java.util.List;
@@ -41,7 +41,7 @@ public interface ImportDatabase {
     }
 
     /** The database as it is now, or as an open transaction sees it. */
-    default Moment now() throws IOException {
+    default StoreSnapshot now() throws IOException {
         return read(ReadPoint.NOW);
     }
 
@@ -50,13 +50,13 @@ public interface ImportDatabase {
      *
      * @throws IllegalArgumentException if there is no such moment
      */
-    default Moment read(ReadPoint at) throws IOException {
+    default StoreSnapshot read(ReadPoint at) throws IOException {
         return Task.await(store().read(at));
     }
 
     /** The tables, sorted by name. */
     default List<TableInfo> tables() throws IOException {
-        return now().tables(false).stream().map(Moment.Table::info).toList();
+        return now().tables(false).stream().map(StoreSnapshot.Table::info).toList();
     }
 
     /** The declared indexes, sorted by table and name. */

@@ -7,7 +7,7 @@ import io.blockdb.db.DiffQuery;
 import io.blockdb.db.KeyRange;
 import io.blockdb.imports.rows.OperationLine;
 import io.blockdb.imports.rows.TableLine;
-import io.blockdb.service.Moment;
+import io.blockdb.service.StoreSnapshot;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -54,7 +54,7 @@ public final class NewKeysTarget implements ImportTarget {
             tables.computeIfAbsent(operations.get(i).table(), table -> new TreeMap<>(Arrays::compareUnsigned))
                     .put(operations.get(i).key(), i);
         }
-        Moment now = db.now();
+        StoreSnapshot now = db.now();
         List<Integer> written = new ArrayList<>();
         for (Map.Entry<TableName, NavigableMap<byte[], Integer>> table : tables.entrySet()) {
             NavigableMap<byte[], Integer> keys = table.getValue();

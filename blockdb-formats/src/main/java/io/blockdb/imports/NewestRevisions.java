@@ -3,7 +3,7 @@ package io.blockdb.imports;
 import io.blockdb.base.TableName;
 import io.blockdb.db.Revision;
 import io.blockdb.imports.rows.OperationLine;
-import io.blockdb.service.Moment;
+import io.blockdb.service.StoreSnapshot;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -24,7 +24,9 @@ public final class NewestRevisions {
      * @param result takes an operation and the newest revision of its key, or null if the key is absent
      */
     public static <T> List<T> of(
-            Moment moment, List<OperationLine> operations, BiFunction<OperationLine, @Nullable Revision, T> result)
+            StoreSnapshot moment,
+            List<OperationLine> operations,
+            BiFunction<OperationLine, @Nullable Revision, T> result)
             throws IOException {
         Map<TableName, List<Integer>> tables = new HashMap<>();
         for (int i = 0; i < operations.size(); i++) {

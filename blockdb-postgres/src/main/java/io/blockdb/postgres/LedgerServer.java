@@ -4,9 +4,9 @@ import io.blockdb.base.LedgerId;
 import io.blockdb.client.wire.ApiCall;
 import io.blockdb.client.wire.ApiRequest;
 import io.blockdb.client.wire.EntryCalls;
-import io.blockdb.service.Moment;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.service.Store;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.service.Task;
 import java.io.Closeable;
 import java.io.IOException;
@@ -26,7 +26,7 @@ public interface LedgerServer {
     Store store();
 
     /** The database as it is now. */
-    default Moment now() throws IOException {
+    default StoreSnapshot now() throws IOException {
         return Task.await(store().read(ReadPoint.NOW));
     }
 

@@ -33,12 +33,12 @@ record CrossShardDiff(ShardRouter router, @Nullable DatedCut from, DatedCut to, 
         return router.read(shard, source -> ask(source, query));
     }
 
-    DiffPage ask(Source source, DiffQuery query) throws IOException {
+    DiffPage ask(ShardReader source, DiffQuery query) throws IOException {
         if (query.authors().isEmpty()) {
             return withoutWarnings(source, query);
         }
         try {
-            Source.DiffWithWarnings answer = source.diffWithWarnings(from, to, query);
+            ShardReader.DiffWithWarnings answer = source.diffWithWarnings(from, to, query);
             answer.warnings().forEach(warnings);
             return answer.page();
         } catch (NotServedException e) {
@@ -63,11 +63,11 @@ record CrossShardDiff(ShardRouter router, @Nullable DatedCut from, DatedCut to, 
         }
     }
 
-    private DiffPage withoutWarnings(Source source, DiffQuery query) throws IOException {
+    private DiffPage withoutWarnings(ShardReader source, DiffQuery query) throws IOException {
         if (!query.changedField().isEmpty()) {
             return withNewFilter(() -> source.filteredDiff(from, to, query));
         }
-        Source.BasicDiffQuery basic = Source.BasicDiffQuery.of(query);
+        ShardReader.BasicDiffQuery basic = ShardReader.BasicDiffQuery.of(query);
         try {
             return source.diffWithGaps(from, to, basic);
         } catch (NotServedException e) {

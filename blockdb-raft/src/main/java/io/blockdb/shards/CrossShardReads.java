@@ -93,7 +93,7 @@ public final class CrossShardReads {
      * nothing that the second one lacks. Later blocks are dropped while they do, which ends at that state at the latest.
      */
     public Cut cut() throws IOException {
-        return closed(Source.NOW, Source.NOW);
+        return closed(ShardReader.NOW, ShardReader.NOW);
     }
 
     /**
@@ -109,9 +109,9 @@ public final class CrossShardReads {
     }
 
     private Cut closed(long earlier, long later) throws IOException {
-        List<Source.Head> first =
+        List<ShardReader.Head> first =
                 router.each(router.all(), shard -> router.read(shard, source -> source.head(earlier, Long.MAX_VALUE)));
-        List<Source.Head> heads = router.each(
+        List<ShardReader.Head> heads = router.each(
                 router.all(),
                 shard -> router.read(
                         shard, source -> source.head(later, first.get(shard).entries())));
@@ -119,8 +119,8 @@ public final class CrossShardReads {
     }
 
     /** Drops blocks from the ends of the shards until no remaining block depends on an entry that is missing. */
-    static Cut largestClosedCut(List<Source.Head> ends, ShardLayout layout) {
-        List<Source.Head> heads = new ArrayList<>(ends);
+    static Cut largestClosedCut(List<ShardReader.Head> ends, ShardLayout layout) {
+        List<ShardReader.Head> heads = new ArrayList<>(ends);
         for (boolean dropped = true; dropped; ) {
             dropped = false;
             for (int shard = 0; shard < heads.size(); shard++) {
@@ -130,7 +130,7 @@ public final class CrossShardReads {
                                     >= heads.get(layout.shardOf(need.ledger())).entries()) {
                         heads.set(
                                 shard,
-                                new Source.Head(
+                                new ShardReader.Head(
                                         need.height() - 1,
                                         need.firstSequence(),
                                         heads.get(shard).needs()));
@@ -139,7 +139,7 @@ public final class CrossShardReads {
                 }
             }
         }
-        return new Cut(heads.stream().map(Source.Head::height).toList());
+        return new Cut(heads.stream().map(ShardReader.Head::height).toList());
     }
 
     /** The ids of the transactions that are committed in a cut, and write to a table after it. */
@@ -191,9 +191,9 @@ public final class CrossShardReads {
     /** Reads until two rounds in a row find the same entries; one shard needs one round. Null if they never do. */
     private @Nullable Cut readTwice(TableName table, Map<Integer, List<byte[]>> keys) throws IOException {
         List<Integer> shards = List.copyOf(keys.keySet());
-        List<Source.Stamp> before = null;
+        List<ShardReader.Stamp> before = null;
         for (int round = 0; round < ROUNDS; round++) {
-            List<Source.Stamp> now = router.each(
+            List<ShardReader.Stamp> now = router.each(
                     shards,
                     shard -> router.read(shard, source -> source.stamp(table, keys.getOrDefault(shard, List.of()))));
             before = shards.size() == 1 ? now : before;
@@ -210,7 +210,7 @@ public final class CrossShardReads {
         return null;
     }
 
-    private static boolean areSame(List<Source.Stamp> one, List<Source.Stamp> other) {
+    private static boolean areSame(List<ShardReader.Stamp> one, List<ShardReader.Stamp> other) {
         return IntStream.range(0, one.size())
                 .allMatch(i -> one.get(i).whole()
                         && other.get(i).whole()
@@ -238,7 +238,7 @@ public final class CrossShardReads {
             return null;
         } finally {
             for (int shard : shards) {
-                coordinator.endLater(
+                coordinator.resolveAsync(
                         new Operation.EndPart(id + "/" + shard, Operation.EndPart.ABORTED), List.of(shard));
             }
         }
@@ -276,7 +276,7 @@ public final class CrossShardReads {
         return layout.ledger(layout.shardOf(table, key)).toString();
     }
 
-    Source.Origin origin(TableName table, byte[] key, long sequence) throws IOException {
+    ShardReader.Origin origin(TableName table, byte[] key, long sequence) throws IOException {
         return router.read(router.layout().shardOf(table, key), source -> source.origin(sequence));
     }
 
@@ -284,7 +284,7 @@ public final class CrossShardReads {
         return router.read(router.layout().shardOf(table, key), source -> source.entries(cut));
     }
 
-    Source.History history(Source.HistoryRange span, Cut cut) throws IOException {
+    ShardReader.History history(ShardReader.HistoryRange span, Cut cut) throws IOException {
         return router.read(router.layout().shardOf(span.table(), span.key()), source -> {
             try {
                 return source.revisions(span, cut);
@@ -363,13 +363,13 @@ public final class CrossShardReads {
     }
 
     static ActivityReader.Part activity(
-            Source source, Cut from, Cut to, ActivityQuery query, long remaining, Consumer<String> warnings)
+            ShardReader source, Cut from, Cut to, ActivityQuery query, long remaining, Consumer<String> warnings)
             throws IOException {
         if (query.authors().isEmpty() && query.reference().isEmpty()) {
             return activity(source, from, to, query, remaining);
         }
         try {
-            Source.ActivityWithWarnings answer = source.activityWithWarnings(from, to, query, remaining);
+            ShardReader.ActivityWithWarnings answer = source.activityWithWarnings(from, to, query, remaining);
             answer.warnings().forEach(warnings);
             return answer.part();
         } catch (NotServedException e) {
@@ -384,9 +384,9 @@ public final class CrossShardReads {
     }
 
     /** Uses the call that all members know, unless that would lose a filter. */
-    static ActivityReader.Part activity(Source source, Cut from, Cut to, ActivityQuery query, long remaining)
+    static ActivityReader.Part activity(ShardReader source, Cut from, Cut to, ActivityQuery query, long remaining)
             throws IOException {
-        Source.BasicActivityQuery basic = Source.BasicActivityQuery.of(query);
+        ShardReader.BasicActivityQuery basic = ShardReader.BasicActivityQuery.of(query);
         return basic.query().equals(query)
                 ? source.activity(from, to, basic, remaining)
                 : CrossShardDiff.withNewFilter(() -> source.filteredActivity(from, to, query, remaining));

@@ -165,7 +165,7 @@ public final class CrossShardSearch {
                             source -> time == null
                                     ? ask(source, query, start, cut, goingOn)
                                     : source.inquireAsOf(
-                                            Source.ExtendedQuery.of(query), start, new DatedCut(cut, time)));
+                                            ShardReader.ExtendedQuery.of(query), start, new DatedCut(cut, time)));
                     return ordered ? answer : inShard(shard, answer);
                 });
         Hits rest = query.merged(
@@ -173,11 +173,12 @@ public final class CrossShardSearch {
         return merge(answers.stream().map(Answer::result).toList(), query.limit(), rest);
     }
 
-    static Hits groups(Source source, Query query, Cut cut, @Nullable Long time, Runnable goingOn) throws IOException {
-        if (source instanceof LocalSource here) {
+    static Hits groups(ShardReader source, Query query, Cut cut, @Nullable Long time, Runnable goingOn)
+            throws IOException {
+        if (source instanceof LocalShardReader here) {
             return here.groups(query, cut, time, goingOn);
         }
-        Source.ExtendedQuery inquiry = Source.ExtendedQuery.of(query);
+        ShardReader.ExtendedQuery inquiry = ShardReader.ExtendedQuery.of(query);
         try {
             Sums sums = source.sum(inquiry, query.after(), cut, time);
             return sums.answer.rest(query, sums.currencies);
@@ -190,12 +191,12 @@ public final class CrossShardSearch {
         }
     }
 
-    static Answer ask(Source source, Query query, byte @Nullable [] after, Cut cut, Runnable goingOn)
+    static Answer ask(ShardReader source, Query query, byte @Nullable [] after, Cut cut, Runnable goingOn)
             throws IOException {
-        if (source instanceof LocalSource here) {
+        if (source instanceof LocalShardReader here) {
             return here.inquire(query, after, cut, goingOn);
         }
-        Source.ExtendedQuery inquiry = Source.ExtendedQuery.of(query);
+        ShardReader.ExtendedQuery inquiry = ShardReader.ExtendedQuery.of(query);
         try {
             return source.inquire(inquiry, after, cut);
         } catch (NotServedException e) {

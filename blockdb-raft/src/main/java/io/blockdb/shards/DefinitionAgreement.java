@@ -110,7 +110,7 @@ public final class DefinitionAgreement {
         for (int shard : needed) {
             if (!compared.contains(shard)) {
                 // Wait for a shard that is away without the lock.
-                Source.Head unused = router.read(shard, source -> source.head(Source.NOW, Long.MAX_VALUE));
+                ShardReader.Head unused = router.read(shard, source -> source.head(ShardReader.NOW, Long.MAX_VALUE));
             }
         }
         comparing.lock();

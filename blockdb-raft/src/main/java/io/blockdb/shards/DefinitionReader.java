@@ -29,7 +29,7 @@ record DefinitionReader(ShardRouter router) {
         ShardScanSpec rest = new ShardScanSpec(kind.table(), KeyRange.all(), false, false, false);
         for (boolean more = true; more; ) {
             ShardScanSpec asked = rest;
-            Source.Page page = router.read(shard, source -> source.list(asked, PAGE, null));
+            ShardReader.Page page = router.read(shard, source -> source.list(asked, PAGE, null));
             for (ShardRow row : page.rows()) {
                 Definition.Id id = new Definition.Id(kind, new String(row.key(), UTF_8));
                 all.put(id, parse(shard, id, row));

@@ -75,7 +75,7 @@ record LocalParticipant(int shard, BlockDb database, Supplier<CompletableFuture<
     }
 
     @Override
-    public void end(Operation.EndPart step, boolean urgent) throws IOException {
+    public void resolve(Operation.EndPart step, boolean urgent) throws IOException {
         if (urgent) {
             write(ShardReadWriteSet.of(step));
             return;
@@ -88,14 +88,14 @@ record LocalParticipant(int shard, BlockDb database, Supplier<CompletableFuture<
     }
 
     @Override
-    public List<StepReply> steps(List<ShardReadWriteSet> steps) {
+    public List<StepReply> submitAll(List<ShardReadWriteSet> steps) {
         return proposeSteps(steps).stream()
                 .map(reply -> reply.exceptionally(failure -> new StepReply.Failed(CallFailure.of(Task.cause(failure))))
                         .join())
                 .toList();
     }
 
-    /** As {@link #steps}, without waiting for the replies. They arrive in the committing thread. */
+    /** As {@link #submitAll}, without waiting for the replies. They arrive in the committing thread. */
     List<CompletableFuture<StepReply>> proposeSteps(List<ShardReadWriteSet> steps) {
         // The last step that somebody waits for begins the round. The first would begin it without the others.
         int last = steps.size() - 1;
@@ -105,8 +105,8 @@ record LocalParticipant(int shard, BlockDb database, Supplier<CompletableFuture<
         List<CompletableFuture<StepReply>> replies = new ArrayList<>(steps.size());
         for (ShardReadWriteSet each : steps) {
             Duration patience = replies.size() == last ? Duration.ZERO : PATIENCE;
-            replies.add(Task.start(
-                    () -> each.step() instanceof Operation.EndPart end ? queueEnd(end) : proposeStep(each, patience)));
+            replies.add(Task.start(() ->
+                    each.step() instanceof Operation.EndPart end ? queueResolve(end) : proposeStep(each, patience)));
         }
         return replies;
     }
@@ -124,7 +124,7 @@ record LocalParticipant(int shard, BlockDb database, Supplier<CompletableFuture<
     }
 
     /** Tries once more after a failure, such as a full block. After that, {@link InDoubtResolver} ends the part. */
-    private CompletableFuture<StepReply> queueEnd(Operation.EndPart step) throws IOException {
+    private CompletableFuture<StepReply> queueResolve(Operation.EndPart step) throws IOException {
         CompletableFuture<?> unused = database.shard()
                 .endWithNext(step, PATIENCE)
                 .exceptionallyCompose(
@@ -141,8 +141,8 @@ record LocalParticipant(int shard, BlockDb database, Supplier<CompletableFuture<
             } catch (LockedException e) {
                 OpenPart holder = e.holder();
                 boolean gone = holder == null
-                        || endIfPossible(holder)
-                        || (!givesWay.test(holder) && awaitEnd(holder, deadline));
+                        || resolveIfPossible(holder)
+                        || (!givesWay.test(holder) && awaitResolved(holder, deadline));
                 if (!gone || System.nanoTime() - deadline > 0) {
                     throw e;
                 }
@@ -151,9 +151,9 @@ record LocalParticipant(int shard, BlockDb database, Supplier<CompletableFuture<
     }
 
     /** A home that does not answer is no reason to doubt the outcome of the batch that waits. */
-    private boolean endIfPossible(OpenPart holder) {
+    private boolean resolveIfPossible(OpenPart holder) {
         try {
-            return endIfDecided(holder).isPresent();
+            return resolveIfDecided(holder).isPresent();
         } catch (IOException e) {
             return false;
         }
@@ -169,7 +169,7 @@ record LocalParticipant(int shard, BlockDb database, Supplier<CompletableFuture<
                         readWriteSet.requestId());
     }
 
-    private boolean awaitEnd(OpenPart part, long deadline) throws IOException {
+    private boolean awaitResolved(OpenPart part, long deadline) throws IOException {
         Thread waiter = Thread.currentThread();
         Runnable wake = () -> LockSupport.unpark(waiter);
         LedgerFeed feed = new LedgerFeed(database.engine());
@@ -202,18 +202,18 @@ record LocalParticipant(int shard, BlockDb database, Supplier<CompletableFuture<
     }
 
     /** Asks the home of a part. If that has decided, ends the part and returns the decision. */
-    Optional<OutcomeEntry> endIfDecided(OpenPart part) throws IOException {
+    Optional<OutcomeEntry> resolveIfDecided(OpenPart part) throws IOException {
         Optional<OutcomeEntry> decided =
                 router.step(router.layout().shardOf(part.home()), home -> home.outcome(part.transaction()));
         if (decided.isPresent() && open(part.transaction()) != null) {
-            end(new Operation.EndPart(part.transaction(), decided.get().forParts()), true);
+            resolve(new Operation.EndPart(part.transaction(), decided.get().forParts()), true);
         }
         return decided;
     }
 
-    /** As {@link #endIfDecided(OpenPart)} for several parts at once. */
-    List<Optional<OutcomeEntry>> endIfDecided(List<OpenPart> parts) throws IOException {
-        return router.each(IntStream.range(0, parts.size()).boxed().toList(), i -> endIfDecided(parts.get(i)));
+    /** As {@link #resolveIfDecided(OpenPart)} for several parts at once. */
+    List<Optional<OutcomeEntry>> resolveIfDecided(List<OpenPart> parts) throws IOException {
+        return router.each(IntStream.range(0, parts.size()).boxed().toList(), i -> resolveIfDecided(parts.get(i)));
     }
 
     /** Has the home of a part decide now, and ends the part. */
@@ -222,7 +222,7 @@ record LocalParticipant(int shard, BlockDb database, Supplier<CompletableFuture<
                         router.layout().shardOf(part.home()),
                         home -> home.abort(part.transaction(), "its coordinator did not commit it in time"))
                 .orElseThrow();
-        end(new Operation.EndPart(part.transaction(), decided.forParts()), true);
+        resolve(new Operation.EndPart(part.transaction(), decided.forParts()), true);
     }
 
     void awaitCurrent() throws IOException {
@@ -271,7 +271,7 @@ record LocalParticipant(int shard, BlockDb database, Supplier<CompletableFuture<
     }
 
     @Override
-    public Optional<String> earlier(ShardReadWriteSet readWriteSet) throws IOException {
+    public Optional<String> findRetried(ShardReadWriteSet readWriteSet) throws IOException {
         awaitCurrent();
         ShardLedger ledger = database.shard();
         long sequence =
@@ -285,7 +285,7 @@ record LocalParticipant(int shard, BlockDb database, Supplier<CompletableFuture<
     }
 
     @Override
-    public boolean wrote(String transaction, List<Operation> operations) throws IOException {
+    public boolean hasWritten(String transaction, List<Operation> operations) throws IOException {
         OutcomeEntry outcomeEntry = outcome(transaction).orElse(null);
         return outcomeEntry != null
                 && database.shard().holds(outcomeEntry.outcome().sequence() - operations.size(), operations);

@@ -37,7 +37,7 @@ public final class MergedRows {
     @GuardedBy("this")
     private IntConsumer memory;
 
-    private record ShardCursor(int shard, Source.Page page, int index) {
+    private record ShardCursor(int shard, ShardReader.Page page, int index) {
         ShardRow row() {
             return page.rows().get(index);
         }
@@ -77,7 +77,7 @@ public final class MergedRows {
     }
 
     private ShardCursor read(int shard, ShardScanSpec rest) throws IOException {
-        Source.Page page = router.read(shard, source -> source.list(rest, pageRows, cut));
+        ShardReader.Page page = router.read(shard, source -> source.list(rest, pageRows, cut));
         count(shard, page.rows().stream().mapToInt(ShardRow::size).sum());
         return new ShardCursor(shard, page, 0);
     }

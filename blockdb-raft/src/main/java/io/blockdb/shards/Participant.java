@@ -4,6 +4,7 @@ import io.blockdb.db.Commit;
 import io.blockdb.db.LockedException;
 import io.blockdb.db.Operation;
 import io.blockdb.proof.CommitRecord;
+import io.blockdb.raft.calls.Calls;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -31,10 +32,12 @@ interface Participant {
      *
      * @param urgent whether somebody waits for it. Otherwise it may wait a moment to share a round of Raft with another write
      */
-    void end(Operation.EndPart step, boolean urgent) throws IOException;
+    @Calls.ReleasedAs("end")
+    void resolve(Operation.EndPart step, boolean urgent) throws IOException;
 
     /** Proposes steps of several transactions together, and returns a reply for each. Waits for no lock. */
-    List<StepReply> steps(List<ShardReadWriteSet> steps) throws IOException;
+    @Calls.ReleasedAs("steps")
+    List<StepReply> submitAll(List<ShardReadWriteSet> steps) throws IOException;
 
     /** How a transaction has ended here by now. */
     Optional<OutcomeEntry> outcome(String transaction) throws IOException;
@@ -46,8 +49,10 @@ interface Participant {
     boolean knowsRequest(String author, byte[] requestId) throws IOException;
 
     /** The transaction that a share may repeat: that of its request id, or that of its first write-once key. */
-    Optional<String> earlier(ShardReadWriteSet readWriteSet) throws IOException;
+    @Calls.ReleasedAs("earlier")
+    Optional<String> findRetried(ShardReadWriteSet readWriteSet) throws IOException;
 
     /** Whether a transaction that has written as many entries here has written these operations. */
-    boolean wrote(String transaction, List<Operation> operations) throws IOException;
+    @Calls.ReleasedAs("wrote")
+    boolean hasWritten(String transaction, List<Operation> operations) throws IOException;
 }

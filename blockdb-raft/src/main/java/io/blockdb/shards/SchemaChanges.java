@@ -148,7 +148,7 @@ record SchemaChanges(ShardRouter router, TwoPhaseCoordinator coordinator, CrossS
     private Commit commit(PartitionedBatch partitioned) throws IOException {
         ShardCommit written = coordinator.write(partitioned);
         Commit commit = written.commit();
-        coordinator.endNow(
+        coordinator.resolveNow(
                 new Operation.EndPart(
                         Objects.requireNonNull(written.transaction()),
                         commit.sequence()

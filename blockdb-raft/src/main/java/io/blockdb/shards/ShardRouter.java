@@ -22,13 +22,13 @@ interface ShardRouter {
     /** Makes one attempt at {@link Participant#admit}, and returns at once. What depends on the future must not block. */
     CompletableFuture<Void> admit(int shard, long bytes) throws IOException;
 
-    /** Makes one attempt at {@link Participant#steps}. A replica of this server may complete the replies later. */
+    /** Makes one attempt at {@link Participant#submitAll}. A replica of this server may complete the replies later. */
     List<CompletableFuture<StepReply>> proposeSteps(int shard, List<ShardReadWriteSet> steps) throws IOException;
 
     /** Writes a batch of one shard at most once. */
     Commit write(int shard, ShardReadWriteSet readWriteSet) throws IOException;
 
-    <R> R read(int shard, Call<Source, R> call) throws IOException;
+    <R> R read(int shard, Call<ShardReader, R> call) throws IOException;
 
     /** Has a thread for each task. */
     Executor workers();

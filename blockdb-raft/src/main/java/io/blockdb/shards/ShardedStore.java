@@ -18,11 +18,11 @@ import io.blockdb.service.Consistency;
 import io.blockdb.service.Cut;
 import io.blockdb.service.HostedStore;
 import io.blockdb.service.LocalStore;
-import io.blockdb.service.Moment;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.service.Recording;
 import io.blockdb.service.Replica;
 import io.blockdb.service.Store;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.service.Task;
 import io.blockdb.service.Tx;
 import io.blockdb.service.WriteResult;
@@ -70,7 +70,7 @@ public final class ShardedStore implements HostedStore {
     }
 
     @Override
-    public CompletableFuture<Moment> read(ReadPoint at) {
+    public CompletableFuture<StoreSnapshot> read(ReadPoint at) {
         return Task.start(() -> {
             Shards all = shards.run();
             ReadPoint.Keys keys = at.keys();
@@ -85,14 +85,14 @@ public final class ShardedStore implements HostedStore {
                 }
             }
             if (at.definitionsOnly() && at.isPresent()) {
-                return all.start(() -> new CutMoment(
+                return all.start(() -> new CrossShardSnapshot(
                         all.reads(),
                         first(),
                         all.cutForDefinitions(),
                         at,
                         all.reads().now()));
             }
-            return all.start(() -> CutMoment.of(all.reads(), first(), at));
+            return all.start(() -> CrossShardSnapshot.of(all.reads(), first(), at));
         });
     }
 
@@ -102,7 +102,7 @@ public final class ShardedStore implements HostedStore {
     }
 
     /** Reads one key of this member's replica, and blocks no thread. */
-    private CompletableFuture<Moment> readHere(Shards all, int shard, ReadPoint.Keys key, ReadPoint at)
+    private CompletableFuture<StoreSnapshot> readHere(Shards all, int shard, ReadPoint.Keys key, ReadPoint at)
             throws IOException {
         Replica replica = replicas.apply(shard);
         CompletableFuture<?> current = replica.awaitCurrent(at.consistency(), at.maxLagMillis());
@@ -260,20 +260,20 @@ public final class ShardedStore implements HostedStore {
 
             @Override
             public long timeOf(Cut cut) throws IOException {
-                return CutMoment.existing(() -> ofKey != null && !cut.hasShards()
+                return CrossShardSnapshot.existing(() -> ofKey != null && !cut.hasShards()
                         ? reads.time(ofKey, cut.height(0))
                         : reads.time(reads.cutOf(ReadPoint.NOW.cut(cut))));
             }
 
             @Override
-            public List<Moment> read(ReadPoint at) throws IOException {
-                return List.of(CutMoment.of(reads, first(), at));
+            public List<StoreSnapshot> read(ReadPoint at) throws IOException {
+                return List.of(CrossShardSnapshot.of(reads, first(), at));
             }
 
             @Override
-            public List<Moment> readWritten(TableName table, ReadPoint at) throws IOException {
-                Moment end = CutMoment.of(reads, first(), at);
-                Cut earlier = CutMoment.existing(() -> reads.beforeLate(table, end.cut()));
+            public List<StoreSnapshot> readWritten(TableName table, ReadPoint at) throws IOException {
+                StoreSnapshot end = CrossShardSnapshot.of(reads, first(), at);
+                Cut earlier = CrossShardSnapshot.existing(() -> reads.beforeLate(table, end.cut()));
                 return earlier.equals(end.cut()) ? List.of(end) : read(ReadPoint.NOW.cut(earlier));
             }
         };

@@ -42,7 +42,9 @@ final class ShardedTx implements Tx {
     @Override
     public @Nullable Entry get(TableName table, byte[] key, EntryDetail detail) throws IOException {
         ShardTransaction.Entry found = transaction.find(table, key);
-        return found == null ? null : CutMoment.entry(all.reads(), first, found.revision(), found.block(), detail);
+        return found == null
+                ? null
+                : CrossShardSnapshot.entry(all.reads(), first, found.revision(), found.block(), detail);
     }
 
     @Override
@@ -69,7 +71,7 @@ final class ShardedTx implements Tx {
 
             @Override
             public Entry entry() throws IOException {
-                return CutMoment.entry(all.reads(), first, Objects.requireNonNull(revision), null, detail);
+                return CrossShardSnapshot.entry(all.reads(), first, Objects.requireNonNull(revision), null, detail);
             }
 
             @Override

@@ -64,7 +64,7 @@ public final class Shards {
     private final ShardedMember replicas;
     private final ShardRouter router = new ClusterRouter();
     private final ShardService<Participant> participants;
-    private final ShardService<Source> sources;
+    private final ShardService<ShardReader> sources;
     private final TwoPhaseCoordinator coordinator;
     private final CrossShardReads reads;
     private final DefinitionAgreement agreement;
@@ -80,7 +80,7 @@ public final class Shards {
         this.replicas = replicas;
         this.participants = replicas.offer(Participant.class, WRITE_PATIENCE, this::participant);
         this.sources = replicas.offer(
-                Source.class, READ_PATIENCE, (shard, member) -> new LocalSource(participant(shard, member)));
+                ShardReader.class, READ_PATIENCE, (shard, member) -> new LocalShardReader(participant(shard, member)));
         this.coordinator = new TwoPhaseCoordinator(router, config.nodeId(), micros);
         this.reads = new CrossShardReads(router, coordinator);
         this.agreement = new DefinitionAgreement(
@@ -161,7 +161,7 @@ public final class Shards {
                 throws IOException {
             RaftMember member = replicas.acquire(shard);
             if (member == null) {
-                return participants.within(SHARED_PATIENCE).tryRemote(shard, remote -> remote.steps(steps)).stream()
+                return participants.within(SHARED_PATIENCE).tryRemote(shard, remote -> remote.submitAll(steps)).stream()
                         .map(CompletableFuture::completedFuture)
                         .toList();
             }
@@ -181,7 +181,7 @@ public final class Shards {
         }
 
         @Override
-        public <R> R read(int shard, Call<Source, R> call) throws IOException {
+        public <R> R read(int shard, Call<ShardReader, R> call) throws IOException {
             return sources.call(shard, call);
         }
 
@@ -235,7 +235,7 @@ public final class Shards {
                 return whole.join();
             }
         }
-        Source.Head head = router.read(0, source -> source.head(Source.NOW, Long.MAX_VALUE));
+        ShardReader.Head head = router.read(0, source -> source.head(ShardReader.NOW, Long.MAX_VALUE));
         return Cut.ofFirstShard(head.height(), replicas.count());
     }
 
@@ -255,12 +255,12 @@ public final class Shards {
      * @param closed an earlier closed cut, which all these replicas have reached. Only later blocks are read
      */
     public Cut appliedCut(List<BlockDb> replicas, Cut closed) throws IOException {
-        List<Source.Head> heads = new ArrayList<>();
+        List<ShardReader.Head> heads = new ArrayList<>();
         for (int shard = 0; shard < replicas.size(); shard++) {
             BlockDb replica = replicas.get(shard);
             Snapshot applied = replica.snapshot();
             long from = replica.snapshotAt(closed.height(shard)).sequence();
-            heads.add(new Source.Head(
+            heads.add(new ShardReader.Head(
                     applied.height(), applied.sequence(), replica.shard().dependencies(from, applied)));
         }
         return CrossShardReads.largestClosedCut(heads, layout());
@@ -366,7 +366,7 @@ public final class Shards {
                 new Footprint().addRead(table, key), replica.database().snapshot());
         return parts.isEmpty()
                 ? CompletableFuture.completedFuture(List.of())
-                : start(() -> replica.endIfDecided(parts));
+                : start(() -> replica.resolveIfDecided(parts));
     }
 
     /** Creates or alters a table, or creates or deletes an index, in all shards. Returns its entry in shard 0. */

@@ -194,7 +194,7 @@ final class TwoPhaseCoordinator {
         }
         if (holds) {
             Commit commit = Task.await(decide(partitioned, new Operation.Decide(id, parts), step.age(), false));
-            endNow(new Operation.EndPart(id, commit.sequence() + commit.entries() - 1), partitioned.parts());
+            resolveNow(new Operation.EndPart(id, commit.sequence() + commit.entries() - 1), partitioned.parts());
         }
         return holds;
     }
@@ -205,7 +205,8 @@ final class TwoPhaseCoordinator {
         return prepare(partitioned, new Operation.Prepare(id, router.layout().ledger(home), age), shared)
                 .thenCompose(parts -> decide(partitioned, new Operation.Decide(id, parts), age, shared))
                 .thenApply(commit -> {
-                    endLater(new Operation.EndPart(id, commit.sequence() + commit.entries() - 1), partitioned.parts());
+                    resolveAsync(
+                            new Operation.EndPart(id, commit.sequence() + commit.entries() - 1), partitioned.parts());
                     return new ShardCommit(home, commit, id);
                 });
     }
@@ -331,37 +332,37 @@ final class TwoPhaseCoordinator {
 
     /** Ends the parts of a transaction that will never be committed. Waits, so that the next attempt does not meet them. */
     private void release(String id, List<Integer> shards) throws IOException {
-        endNow(new Operation.EndPart(id, Operation.EndPart.ABORTED), shards);
+        resolveNow(new Operation.EndPart(id, Operation.EndPart.ABORTED), shards);
     }
 
     /** Ends parts as far as their shards answer. */
-    void endNow(Operation.EndPart step, List<Integer> shards) throws IOException {
-        router.each(shards, shard -> tryToEnd(shard, step, true));
+    void resolveNow(Operation.EndPart step, List<Integer> shards) throws IOException {
+        router.each(shards, shard -> tryToResolve(shard, step, true));
     }
 
-    /** As {@link #endNow}, but returns at once. */
-    void endLater(Operation.EndPart step, List<Integer> shards) {
+    /** As {@link #resolveNow}, but returns at once. */
+    void resolveAsync(Operation.EndPart step, List<Integer> shards) {
         boolean commits = step.decision() != Operation.EndPart.ABORTED;
         for (int shard : shards) {
             CompletableFuture<?> unused = submit(shard, ShardReadWriteSet.of(step), commits)
                     .thenCompose(reply -> reply instanceof StepReply.Queued
                             ? CompletableFuture.completedFuture(true)
-                            : inWorker(() -> tryToEnd(shard, step, !commits)));
+                            : inWorker(() -> tryToResolve(shard, step, !commits)));
         }
     }
 
-    private boolean tryToEnd(int shard, Operation.EndPart step, boolean urgent) {
+    private boolean tryToResolve(int shard, Operation.EndPart step, boolean urgent) {
         try {
-            return end(shard, step, urgent);
+            return resolve(shard, step, urgent);
         } catch (IOException | RuntimeException e) {
             LOG.debug("shard {} will end its part of {} by itself", shard, step.transaction(), e);
             return false;
         }
     }
 
-    private boolean end(int shard, Operation.EndPart step, boolean urgent) throws IOException {
+    private boolean resolve(int shard, Operation.EndPart step, boolean urgent) throws IOException {
         return router.step(shard, participant -> {
-            participant.end(step, urgent);
+            participant.resolve(step, urgent);
             return true;
         });
     }
@@ -372,7 +373,7 @@ final class TwoPhaseCoordinator {
         List<Integer> shards = Objects.requireNonNull(decided.decision()).parts().stream()
                 .map(part -> layout.shardOf(part.ledger()))
                 .toList();
-        router.each(shards, shard -> end(shard, new Operation.EndPart(id, decided.forParts()), true));
+        router.each(shards, shard -> resolve(shard, new Operation.EndPart(id, decided.forParts()), true));
     }
 
     /** The answer to a refused batch: that of an earlier transaction if the batch repeats it, and otherwise the refusal. */
@@ -383,7 +384,7 @@ final class TwoPhaseCoordinator {
         boolean used =
                 requestId != null && router.step(home, shard -> shard.knowsRequest(readWriteSet.author(), requestId));
         String id = used || refusal.reason() == Reason.PARTLY_STORED
-                ? router.step(home, shard -> shard.earlier(readWriteSet)).orElse(null)
+                ? router.step(home, shard -> shard.findRetried(readWriteSet)).orElse(null)
                 : null;
         OutcomeEntry outcomeEntry = id == null
                 ? null
@@ -397,7 +398,7 @@ final class TwoPhaseCoordinator {
                             batch.shards(),
                             shard -> router.step(
                                     shard,
-                                    each -> each.wrote(
+                                    each -> each.hasWritten(
                                             id, batch.readWriteSet(shard).operations())))
                     .contains(false)) {
                 return new ShardCommit(home, outcomeEntry.batch(true), id);

@@ -26,10 +26,10 @@ import io.blockdb.service.ActivityResult;
 import io.blockdb.service.Cut;
 import io.blockdb.service.EntryDetail;
 import io.blockdb.service.LocalStore;
-import io.blockdb.service.Moment;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.service.ScanCursor;
 import io.blockdb.service.StoreScan;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.shards.DiffModel.Expected;
 import io.blockdb.shards.DiffModel.Mark;
 import io.blockdb.shards.DiffModel.Stored;
@@ -74,7 +74,7 @@ class DiffModelTest {
 
         BlockDb ledgerOf(byte[] key);
 
-        Moment read(ReadPoint at) throws IOException;
+        StoreSnapshot read(ReadPoint at) throws IOException;
     }
 
     @Test
@@ -94,7 +94,7 @@ class DiffModelTest {
                     }
 
                     @Override
-                    public Moment read(ReadPoint at) throws IOException {
+                    public StoreSnapshot read(ReadPoint at) throws IOException {
                         return new LocalStore(() -> db).moment(at);
                     }
                 });
@@ -122,8 +122,8 @@ class DiffModelTest {
                 }
 
                 @Override
-                public Moment read(ReadPoint at) throws IOException {
-                    return CutMoment.of(shards.reads, () -> shards.ledger(0), at);
+                public StoreSnapshot read(ReadPoint at) throws IOException {
+                    return CrossShardSnapshot.of(shards.reads, () -> shards.ledger(0), at);
                 }
             });
         }
@@ -204,7 +204,7 @@ class DiffModelTest {
         List<Expected> expected = model.between(from, to, query, least);
         String asked = query + " from " + from.point() + " to " + to.point();
 
-        Moment end = subject.read(to.point());
+        StoreSnapshot end = subject.read(to.point());
         List<String> found = new ArrayList<>();
         byte[] next = null;
         do {
@@ -267,7 +267,7 @@ class DiffModelTest {
     }
 
     private void compareState(Subject subject, Mark mark) throws IOException {
-        Moment then = subject.read(mark.point().sinceExpired(true));
+        StoreSnapshot then = subject.read(mark.point().sinceExpired(true));
         String key = key();
         assertEquals(mark.table().containsKey(key), then.get(TABLE, key.getBytes(UTF_8), EntryDetail.VALUE) != null);
         List<String> keys = new ArrayList<>();

@@ -97,10 +97,10 @@ final class ListingsTest extends WithThreeShards {
         }
         List<Integer> found = new ArrayList<>();
         for (long next = 0; next >= 0; ) {
-            Source.History page = shards.reads.history(
-                    new Source.HistoryRange(TABLE, bytes("k"), next, countMax, 45_000), shards.reads.cut());
+            ShardReader.History page = shards.reads.history(
+                    new ShardReader.HistoryRange(TABLE, bytes("k"), next, countMax, 45_000), shards.reads.cut());
             assertEquals(Math.min(countMax, 3), page.revisions().size());
-            for (Source.HistoryRow past : page.revisions()) {
+            for (ShardReader.HistoryRow past : page.revisions()) {
                 int length = shards.reads.revision(TABLE, past.row()).value().length;
                 assertEquals(length > 10 ? length : 0, past.row().leftOut());
                 found.add(length);
@@ -191,7 +191,7 @@ final class ListingsTest extends WithThreeShards {
     @Test
     void aMemberThatKnowsNoGroupsStillFindsEntries() throws IOException {
         CrossShardSearch.Result result = new CrossShardSearch.Result(List.of(), null, 7, 9, null);
-        Source older = Calls.proxy(Source.class, (proxy, method, arguments) -> {
+        ShardReader older = Calls.proxy(ShardReader.class, (proxy, method, arguments) -> {
             if (!method.getName().equals("search")) {
                 throw new NotServedException("the member does not serve " + method.getName());
             }
@@ -207,11 +207,11 @@ final class ListingsTest extends WithThreeShards {
 
     @Test
     void aMemberThatCountsNoGapsListsChangesAndSaysSo() throws IOException {
-        Source older = Calls.proxy(Source.class, (proxy, method, arguments) -> {
+        ShardReader older = Calls.proxy(ShardReader.class, (proxy, method, arguments) -> {
             if (!method.getName().equals("diff")) {
                 throw new NotServedException("the member does not serve " + method.getName());
             }
-            return Source.BasicDiff.of(new DiffPage(List.of(), DiffTotals.NONE, null, 9));
+            return ShardReader.BasicDiff.of(new DiffPage(List.of(), DiffTotals.NONE, null, 9));
         });
         CrossShardDiff diff = new CrossShardDiff(null, null, new DatedCut(shards.reads.cut(), 0), warning -> {});
         assertEquals(DiffTotals.NONE, diff.ask(older, DiffQuery.of(TABLE)).totals());
@@ -223,10 +223,10 @@ final class ListingsTest extends WithThreeShards {
     void anOlderMemberIsNeverAskedWithoutAFilterThatItDoesNotKnow() throws IOException {
         ActivityReader.Part part = new ActivityReader.Part(0, new ActivityPage(List.of(), 0, 0, 0, DiffTotals.NONE));
         DiffPage page = new DiffPage(List.of(), DiffTotals.NONE, null, 9);
-        Source older = Calls.proxy(Source.class, (proxy, method, arguments) -> switch (method.getName()) {
+        ShardReader older = Calls.proxy(ShardReader.class, (proxy, method, arguments) -> switch (method.getName()) {
             case "activity" -> part;
             case "diffWithGaps" -> page;
-            case "diff" -> Source.BasicDiff.of(page);
+            case "diff" -> ShardReader.BasicDiff.of(page);
             default -> throw new NotServedException("the member does not serve " + method.getName());
         });
         Cut cut = shards.reads.cut();
@@ -253,7 +253,7 @@ final class ListingsTest extends WithThreeShards {
                 .changes()
                 .get(0);
         List<ActivityPage.Row> rows = List.of(new ActivityPage.Row("", 0, TABLE, change, null));
-        Source older = Calls.proxy(Source.class, (proxy, method, arguments) -> {
+        ShardReader older = Calls.proxy(ShardReader.class, (proxy, method, arguments) -> {
             boolean found = arguments[2].toString().contains("several users");
             return switch (method.getName()) {
                 case "activity" ->
@@ -280,7 +280,7 @@ final class ListingsTest extends WithThreeShards {
         CrossShardSearch.Sums sums =
                 CrossShardSearch.Sums.of(new Hits(List.of(), 1, true, 1, null, List.of(), List.of(group)));
         for (String served : List.of("sum", "inquire")) {
-            Source member = Calls.proxy(Source.class, (proxy, method, arguments) -> {
+            ShardReader member = Calls.proxy(ShardReader.class, (proxy, method, arguments) -> {
                 if (!method.getName().equals(served)) {
                     throw new NotServedException("the member does not serve " + method.getName());
                 }

@@ -18,6 +18,7 @@ import io.blockdb.ledger.LedgerCursor;
 import io.blockdb.proof.ShardLayout;
 import io.blockdb.proof.VerifierKey;
 import io.blockdb.raft.ShardService.Call;
+import io.blockdb.raft.calls.Calls;
 import io.blockdb.raft.calls.OverTheWire;
 import io.blockdb.service.Cut;
 import io.blockdb.service.NotServedException;
@@ -208,7 +209,7 @@ final class ThreeShards implements AutoCloseable {
             @Override
             public List<CompletableFuture<StepReply>> proposeSteps(int shard, List<ShardReadWriteSet> steps)
                     throws IOException {
-                return step(shard, participant -> participant.steps(steps)).stream()
+                return step(shard, participant -> participant.submitAll(steps)).stream()
                         .map(CompletableFuture::completedFuture)
                         .toList();
             }
@@ -219,8 +220,8 @@ final class ThreeShards implements AutoCloseable {
             }
 
             @Override
-            public <R> R read(int shard, Call<Source, R> call) throws IOException {
-                return call.on(behind(network, Source.class, shard, () -> new LocalSource(shard(shard))));
+            public <R> R read(int shard, Call<ShardReader, R> call) throws IOException {
+                return call.on(behind(network, ShardReader.class, shard, () -> new LocalShardReader(shard(shard))));
             }
 
             @Override
@@ -235,7 +236,8 @@ final class ThreeShards implements AutoCloseable {
                 type.getClassLoader(),
                 new Class<?>[] {type},
                 (proxy, method, arguments) -> network.send(
-                        method.getName() + " " + shard, () -> OverTheWire.call(target.get(), method, arguments))));
+                        Calls.wireName(method) + " " + shard,
+                        () -> OverTheWire.call(target.get(), method, arguments))));
     }
 
     /** A network that loses all calls from the first one with a name on, as if the caller had died. */

@@ -12,8 +12,8 @@ import io.blockdb.db.duty.StepResult;
 import io.blockdb.io.DiskFileSystem;
 import io.blockdb.io.WritableFile;
 import io.blockdb.server.node.Node;
-import io.blockdb.server.security.AuditTrail;
 import io.blockdb.server.security.RequestMetadata;
+import io.blockdb.server.security.SecurityLog;
 import io.blockdb.service.Consistency;
 import io.blockdb.service.Task;
 import java.io.IOException;
@@ -28,7 +28,7 @@ import java.util.List;
  * The way back into a cluster whose admins have lost their credentials. The owner of a member's directory creates the file {@code
  * RECOVER_ADMIN} there. The member then adds an admin, and puts its token into {@code admin.token}. No request can cause this.
  */
-record AdminRecovery(Node node, Path directory, AuditTrail trail) {
+record AdminRecovery(Node node, Path directory, SecurityLog trail) {
     private static final String REQUEST = "RECOVER_ADMIN";
     private static final Duration TOKEN_LIFETIME = Duration.ofHours(1);
 

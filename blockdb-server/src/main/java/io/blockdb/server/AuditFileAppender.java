@@ -4,7 +4,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.UnsynchronizedAppenderBase;
 import ch.qos.logback.core.rolling.RolloverFailure;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.blockdb.server.security.AuditTrail;
+import io.blockdb.server.security.SecurityLog;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -98,7 +98,7 @@ final class AuditFileAppender extends UnsynchronizedAppenderBase<ILoggingEvent> 
             write(encoder.encode(event));
         } catch (IOException e) {
             closeFile();
-            if (event.getLoggerName().equals(AuditTrail.READS_LOGGER)) {
+            if (event.getLoggerName().equals(SecurityLog.READS_LOGGER)) {
                 throw new UncheckedIOException(e);
             }
             LOG.error("{} cannot be written ({}), and lacks: {}", file, e.getMessage(), event.getFormattedMessage());

@@ -21,7 +21,7 @@ import io.blockdb.server.config.LogFormat;
 import io.blockdb.server.config.LogLevels;
 import io.blockdb.server.config.LoggingSettings;
 import io.blockdb.server.config.ServerConfig;
-import io.blockdb.server.security.AuditTrail;
+import io.blockdb.server.security.SecurityLog;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -105,7 +105,7 @@ final class ServerLogging {
         Path file = config.get(LoggingSettings.FILE).orElse(null);
         context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME).addAppender(started(context, config, file));
         if (auditFile != null) {
-            Logger audit = context.getLogger(AuditTrail.LOGGER);
+            Logger audit = context.getLogger(SecurityLog.LOGGER);
             audit.addAppender(auditAppender(config, auditFile.toAbsolutePath()));
             audit.setAdditive(false);
         }
@@ -204,8 +204,8 @@ final class ServerLogging {
         Level silent = quiet == Level.OFF ? Level.OFF : Level.ERROR;
         REPETITIVE.forEach(name -> own.put(name, silent));
         if (auditsApart) {
-            own.put(AuditTrail.LOGGER, Level.INFO);
-            own.put(AuditTrail.READS_LOGGER, Level.INFO);
+            own.put(SecurityLog.LOGGER, Level.INFO);
+            own.put(SecurityLog.READS_LOGGER, Level.INFO);
         }
         // A library that logs secrets must not inherit a low level even for a moment, so the root comes last.
         own.forEach((name, level) -> context.getLogger(name).setLevel(level));
@@ -223,7 +223,7 @@ final class ServerLogging {
                 LOG.warn(
                         "{} stays at info: at lower levels it logs what clients send, including tokens and passwords",
                         named.getKey());
-            } else if (!named.getKey().equals(AuditTrail.READS_LOGGER)) {
+            } else if (!named.getKey().equals(SecurityLog.READS_LOGGER)) {
                 context.getLogger(named.getKey()).setLevel(asked);
             }
         }

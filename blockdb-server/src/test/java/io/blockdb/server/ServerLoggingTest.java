@@ -13,8 +13,8 @@ import io.blockdb.server.config.LogFormat;
 import io.blockdb.server.config.LoggingSettings;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.http.fixtures.RunningServer;
-import io.blockdb.server.security.AuditTrail;
 import io.blockdb.server.security.RequestMetadata;
+import io.blockdb.server.security.SecurityLog;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -82,7 +82,7 @@ class ServerLoggingTest {
     void auditTrailCanHaveItsOwnFile() throws Exception {
         Path audit = temp.resolve("trail/audit.log");
         ServerLogging logs = ServerLogging.start(settings(Map.of("logging.level", "error")), audit);
-        new AuditTrail()
+        new SecurityLog()
                 .refused(new RequestMetadata("r-1", "GET", "/x\ny", "192.0.2.7", "Bearer secret"), 403, "", "may not");
         LOG.warn("not asked for");
         LOG.error("a mistake");
@@ -102,7 +102,7 @@ class ServerLoggingTest {
     @Test
     void theAuditFileHasTheFormatOfTheLog() throws Exception {
         Path audit = temp.resolve("audit.log");
-        Logger trail = LoggerFactory.getLogger(AuditTrail.LOGGER);
+        Logger trail = LoggerFactory.getLogger(SecurityLog.LOGGER);
         List<String> messages = List.of("table=\"größe\" key=a/{}", "path=\\x", "plain");
         for (LogFormat format : LogFormat.values()) {
             ServerConfig config =
@@ -136,7 +136,7 @@ class ServerLoggingTest {
             assertTrue(Files.readString(audit).matches(".* how=get table=t key=a%20b%0A\n"), Files.readString(audit));
 
             // The next line must open the file again, and cannot.
-            ((ch.qos.logback.classic.Logger) LoggerFactory.getLogger(AuditTrail.LOGGER))
+            ((ch.qos.logback.classic.Logger) LoggerFactory.getLogger(SecurityLog.LOGGER))
                     .iteratorForAppenders()
                     .next()
                     .stop();
@@ -165,7 +165,7 @@ class ServerLoggingTest {
                 Files.createFile(audit);
             }
             await("the new file has a line", () -> {
-                LoggerFactory.getLogger(AuditTrail.READS_LOGGER).info("read");
+                LoggerFactory.getLogger(SecurityLog.READS_LOGGER).info("read");
                 return audit.toFile().length() > 0;
             });
         }
@@ -177,7 +177,7 @@ class ServerLoggingTest {
         Path audit = temp.resolve("audit.log");
         ServerLogging logs = ServerLogging.start(settings(Map.of("logging.file_size", "1MB")), audit);
         for (int i = 0; i < 1500; i++) {
-            LoggerFactory.getLogger(AuditTrail.READS_LOGGER).info("x".repeat(1000));
+            LoggerFactory.getLogger(SecurityLog.READS_LOGGER).info("x".repeat(1000));
         }
         logs.stop();
 

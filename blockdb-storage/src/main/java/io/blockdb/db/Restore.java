@@ -10,7 +10,7 @@ import io.blockdb.db.restore.BackupRestore;
 import io.blockdb.db.restore.CutRestore;
 import io.blockdb.db.restore.RestoredLedger;
 import io.blockdb.db.rules.BreaksTable;
-import io.blockdb.db.signing.KeyThefts;
+import io.blockdb.db.signing.CompromisedKeys;
 import io.blockdb.db.state.Breaks;
 import io.blockdb.proof.CheckpointVerifier;
 import io.blockdb.proof.CheckpointVerifier.KeyEnd;
@@ -189,7 +189,7 @@ public final class Restore {
             for (Break each : breaks.waiting()) {
                 KeyEnd end = ends.get(each.subject());
                 if (end != null && end.size() < each.blocks()) {
-                    breaks.add(List.of(KeyThefts.entry(each.subject(), end, each.at(), each.author())));
+                    breaks.add(List.of(CompromisedKeys.entry(each.subject(), end, each.at(), each.author())));
                     breaks.discard(each::equals);
                 }
             }

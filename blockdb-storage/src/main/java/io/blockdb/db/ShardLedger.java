@@ -14,7 +14,7 @@ import io.blockdb.db.format.Break;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.index.LastBlockCache;
 import io.blockdb.db.results.TableCreation;
-import io.blockdb.db.rules.LevelTable;
+import io.blockdb.db.rules.FeatureVersionTable;
 import io.blockdb.db.rules.RulesTable;
 import io.blockdb.db.rules.ShardsTable;
 import io.blockdb.db.rules.TransactionsTable;
@@ -55,7 +55,7 @@ import org.jspecify.annotations.Nullable;
 @Internal
 public final class ShardLedger {
     /** The highest level of the rules that this release can apply. */
-    public static final int HIGHEST_LEVEL = LevelTable.LEVEL;
+    public static final int HIGHEST_LEVEL = FeatureVersionTable.LEVEL;
 
     /** With their pauses, these take longer than a part stays open whose coordinator has failed. */
     private static final int ERASE_ATTEMPTS = 500;
@@ -104,8 +104,8 @@ public final class ShardLedger {
 
     /** What every shard must commit before some definitions, or null if the level of a new shard is enough. */
     public static Operation.@Nullable RaiseLevel raiseFor(List<Operation> definitions) {
-        int level = LevelTable.neededBy(definitions);
-        return level > ShardsTable.LEVEL ? new Operation.RaiseLevel(level, LevelTable.WRITER) : null;
+        int level = FeatureVersionTable.neededBy(definitions);
+        return level > ShardsTable.LEVEL ? new Operation.RaiseLevel(level, FeatureVersionTable.WRITER) : null;
     }
 
     /** The level of the rules that this ledger has reached. */

@@ -5,7 +5,7 @@ import io.blockdb.base.TableName;
 import io.blockdb.db.commit.DeferredWrite;
 import io.blockdb.db.commit.WritePath;
 import io.blockdb.db.format.SystemTables;
-import io.blockdb.db.rules.LevelTable;
+import io.blockdb.db.rules.FeatureVersionTable;
 import io.blockdb.db.rules.TableCatalog;
 import io.blockdb.db.rules.TransactionsTable;
 import io.blockdb.locks.ActiveWrites;
@@ -162,11 +162,11 @@ public final class Transactions {
     /** Raises the level of the rules if this is the first transaction with an id in this ledger. */
     private void recordOutcomes() throws IOException {
         if (!recordsOutcomes) {
-            byte[] level = snapshots.get().get(SystemTables.FORMAT, LevelTable.KEY);
-            if (level == null || LevelTable.parse(level) < TransactionsTable.LEVEL) {
+            byte[] level = snapshots.get().get(SystemTables.FORMAT, FeatureVersionTable.KEY);
+            if (level == null || FeatureVersionTable.parse(level) < TransactionsTable.LEVEL) {
                 try {
                     Commit unused = writePath.system(
-                            List.of(new Operation.RaiseLevel(TransactionsTable.LEVEL, LevelTable.WRITER)), "");
+                            List.of(new Operation.RaiseLevel(TransactionsTable.LEVEL, FeatureVersionTable.WRITER)), "");
                 } catch (RefusedException e) {
                     if (e.reason() != RefusedException.Reason.LEVEL_CONFLICT) {
                         throw e;

@@ -37,7 +37,7 @@ public record ActivityReader(Replica first, DatedCut present, Ledgers ledgers) {
     private static final int CANDIDATES_MIN = 250;
 
     /** The ledgers of a database, at the moment that is asked. */
-    public interface Ledgers extends Moment {
+    public interface Ledgers extends StoreSnapshot {
         /** The cut of a past moment. A time before the first block gives that block, which has no entry of a client. */
         Cut cutOf(ReadPoint at) throws IOException;
 
@@ -61,7 +61,7 @@ public record ActivityReader(Replica first, DatedCut present, Ledgers ledgers) {
 
     private record Position(Cut from, Cut to, List<Long> remaining) {}
 
-    /** As {@link Moment#activity}. */
+    /** As {@link StoreSnapshot#activity}. */
     public ActivityResult read(ActivityRequest request, Predicate<String> named) throws IOException {
         int limit = request.query().limit();
         ActivityResult result = read(request, named, limit);

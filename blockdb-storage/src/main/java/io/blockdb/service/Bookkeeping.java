@@ -43,12 +43,12 @@ public final class Bookkeeping {
 
     private static final int TAG_BYTES = ending(0).length;
 
-    private final Moment moment;
+    private final StoreSnapshot moment;
     private final Map<TableName, Optional<String>> owners = new HashMap<>();
     private long hidden;
 
     /** @param moment may read all tables, because an auditor sees entries without their values */
-    Bookkeeping(Moment moment) {
+    Bookkeeping(StoreSnapshot moment) {
         this.moment = moment;
     }
 

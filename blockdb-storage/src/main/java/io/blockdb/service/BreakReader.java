@@ -50,7 +50,7 @@ public final class BreakReader {
     private final long end;
 
     /** Null until it is needed, because it asks every shard. */
-    private @Nullable List<Moment> present;
+    private @Nullable List<StoreSnapshot> present;
 
     /** The ledgers that a question is about. */
     public interface Ledgers {
@@ -61,13 +61,13 @@ public final class BreakReader {
         long timeOf(Cut cut) throws IOException;
 
         /** Moments that together have each record once. Empty if not all shards can be read. */
-        List<Moment> read(ReadPoint at) throws IOException;
+        List<StoreSnapshot> read(ReadPoint at) throws IOException;
 
         /**
          * As {@link #read}, but early enough that each transaction committed by then has its entries of a table in the blocks up to {@code at}.
          * A shard writes its part of a transaction after the commit, so a source's watermark can precede the entries that it covers.
          */
-        default List<Moment> readWritten(TableName table, ReadPoint at) throws IOException {
+        default List<StoreSnapshot> readWritten(TableName table, ReadPoint at) throws IOException {
             return read(at);
         }
     }
@@ -96,11 +96,11 @@ public final class BreakReader {
         }
 
         @Override
-        public List<Moment> read(ReadPoint at) throws IOException {
+        public List<StoreSnapshot> read(ReadPoint at) throws IOException {
             if (shards.size() < shardCount(shards.get(0))) {
                 return List.of();
             }
-            List<Moment> moments = new ArrayList<>();
+            List<StoreSnapshot> moments = new ArrayList<>();
             for (BlockDb db : shards) {
                 moments.add(new LocalStore(() -> db).moment(in(moments.size(), at)));
             }
@@ -255,7 +255,7 @@ public final class BreakReader {
         return ReadPoint.NOW.consistency(to.consistency(), to.maxLagMillis());
     }
 
-    private List<Moment> present() throws IOException {
+    private List<StoreSnapshot> present() throws IOException {
         if (present == null) {
             present = ledgers.read(now());
         }
@@ -302,11 +302,11 @@ public final class BreakReader {
         return names;
     }
 
-    private List<Moment> read(@Nullable TableName written, ReadPoint at) throws IOException {
+    private List<StoreSnapshot> read(@Nullable TableName written, ReadPoint at) throws IOException {
         return written == null ? ledgers.read(at) : ledgers.readWritten(written, at);
     }
 
-    private List<Moment> lastMoment(@Nullable TableName written) throws IOException {
+    private List<StoreSnapshot> lastMoment(@Nullable TableName written) throws IOException {
         Cut cut = to.cut();
         if (cut != null && cut.heights().size() == shardCount(first)) {
             return read(written, now().cut(cut));

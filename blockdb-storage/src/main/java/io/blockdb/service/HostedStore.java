@@ -22,7 +22,7 @@ public interface HostedStore extends Store {
     /** The shard that has a key of a client's table. */
     int shardOf(TableName table, byte[] key) throws IOException;
 
-    /** Whether a read of a {@link Moment} or a {@link Tx} may block until another member answers. */
+    /** Whether a read of a {@link StoreSnapshot} or a {@link Tx} may block until another member answers. */
     boolean waitsForMembers();
 
     /** The properties of a table as this process knows them now, whether the table was created or not. */

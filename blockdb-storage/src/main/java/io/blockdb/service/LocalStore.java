@@ -64,15 +64,15 @@ public final class LocalStore implements HostedStore {
     }
 
     @Override
-    public CompletableFuture<Moment> read(ReadPoint at) {
+    public CompletableFuture<StoreSnapshot> read(ReadPoint at) {
         return Task.start(() -> replica.awaitCurrent(at.consistency(), at.maxLagMillis()))
                 .thenCompose(current -> Task.now(() -> moment(at)));
     }
 
     /** A moment of what the ledger has now. It does not wait for the cluster. */
-    public Moment moment(ReadPoint at) throws IOException {
+    public StoreSnapshot moment(ReadPoint at) throws IOException {
         BlockDb db = replica.database();
-        return new LocalMoment(replica, db, snapshot(db, at).announcing(at.values()), at.isPresent());
+        return new LocalSnapshot(replica, db, snapshot(db, at).announcing(at.values()), at.isPresent());
     }
 
     static Snapshot snapshot(BlockDb db, ReadPoint at) throws IOException {

@@ -19,7 +19,7 @@ record LocalTx(Replica replica, BlockDb db, Transaction transaction) implements 
     @Override
     public @Nullable Entry get(TableName table, byte[] key, EntryDetail detail) throws IOException {
         Revision revision = transaction.find(table, key);
-        return revision == null ? null : LocalMoment.entry(replica, db, revision, detail);
+        return revision == null ? null : LocalSnapshot.entry(replica, db, revision, detail);
     }
 
     @Override
@@ -43,7 +43,7 @@ record LocalTx(Replica replica, BlockDb db, Transaction transaction) implements 
 
             @Override
             public Entry entry() throws IOException {
-                return LocalMoment.entry(replica, db, scan.revision(), detail);
+                return LocalSnapshot.entry(replica, db, scan.revision(), detail);
             }
 
             @Override

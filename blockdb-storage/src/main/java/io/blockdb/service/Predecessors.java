@@ -22,7 +22,7 @@ public final class Predecessors {
      *
      * @param moment with shards, of shard 0
      */
-    public static List<Checkpoint> checkpoints(Moment moment) throws IOException {
+    public static List<Checkpoint> checkpoints(StoreSnapshot moment) throws IOException {
         List<Checkpoint> previous = new ArrayList<>();
         try (ScanCursor holds =
                 moment.scan(StoreScan.of(SystemTables.HOLDS, PredecessorReader.keys(), EntryDetail.VALUE))) {
@@ -40,7 +40,7 @@ public final class Predecessors {
      *
      * @param what such as {@code hold}
      */
-    public static List<String> reminders(Task<Moment> now, String what) {
+    public static List<String> reminders(Task<StoreSnapshot> now, String what) {
         try {
             return PredecessorReader.reminder(checkpoints(now.run()), what).stream()
                     .toList();

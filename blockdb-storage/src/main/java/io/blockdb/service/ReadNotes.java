@@ -154,7 +154,7 @@ public record ReadNotes(List<String> expiry, List<String> breaks) {
             if (absent.size() > keysComparedMax(at)) {
                 return tablesWithExpiry(table, at).isEmpty() ? Expired.NONE : Expired.UNKNOWN;
             }
-            Moment asItWas = read(at.only(table, absent).sinceExpired(true));
+            StoreSnapshot asItWas = read(at.only(table, absent).sinceExpired(true));
             for (byte[] key : absent) {
                 if (asItWas.get(table, key, EntryDetail.VALUE) != null) {
                     return ifFound;
@@ -187,7 +187,9 @@ public record ReadNotes(List<String> expiry, List<String> breaks) {
         private List<TableName> tablesWithExpiry(@Nullable TableName only, ReadPoint at) throws IOException {
             List<TableInfo> tables = only != null && searched instanceof HostedStore hosted
                     ? List.of(hosted.table(only))
-                    : read(at).tables(false).stream().map(Moment.Table::info).toList();
+                    : read(at).tables(false).stream()
+                            .map(StoreSnapshot.Table::info)
+                            .toList();
             return tables.stream()
                     .filter(info -> info.policy() == TablePolicy.VERSIONED)
                     .map(TableInfo::name)
@@ -204,7 +206,7 @@ public record ReadNotes(List<String> expiry, List<String> breaks) {
         }
 
         /** A member has a cut or refuses it, so it need not ask the leader again. */
-        private Moment read(ReadPoint at) throws IOException {
+        private StoreSnapshot read(ReadPoint at) throws IOException {
             return Task.await(searched.read(mayBePinned(at) ? at.consistency(Consistency.EVENTUAL, 0) : at));
         }
     }

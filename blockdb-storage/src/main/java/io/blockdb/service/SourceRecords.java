@@ -73,8 +73,8 @@ public final class SourceRecords {
     private static final int PATH_LENGTH_MAX = 32;
     private static final Span UNCONFIRMED = new Span(Kind.UNCONFIRMED, 0, 0, 0);
 
-    private final List<Moment> present;
-    private final List<Moment> end;
+    private final List<StoreSnapshot> present;
+    private final List<StoreSnapshot> end;
     private final @Nullable TableName only;
 
     /**
@@ -124,7 +124,7 @@ public final class SourceRecords {
      * @param end has the reached times; empty if the period ends before the first block
      * @param only null for all tables
      */
-    SourceRecords(List<Moment> present, List<Moment> end, @Nullable TableName only) {
+    SourceRecords(List<StoreSnapshot> present, List<StoreSnapshot> end, @Nullable TableName only) {
         this.present = present;
         this.end = end;
         this.only = only;
@@ -174,9 +174,9 @@ public final class SourceRecords {
     }
 
     /** The losses that relays have noticed. A record without readable times covers everything before it. */
-    static List<Span> losses(List<Moment> present) throws IOException {
+    static List<Span> losses(List<StoreSnapshot> present) throws IOException {
         List<Span> losses = new ArrayList<>();
-        for (Moment moment : present) {
+        for (StoreSnapshot moment : present) {
             try (ScanCursor records = moment.scan(
                     StoreScan.of(Bookkeeping.TABLE_OF_RELAY, KeyRange.prefix(bytes(LOSS_PREFIX)), EntryDetail.PLACE))) {
                 while (records.next()) {
@@ -237,9 +237,9 @@ public final class SourceRecords {
             scan(positions, BREAKS_PREFIX, "", (table, value) -> tables.put(table, decodeBreaks(value, 0)));
         } else {
             Map<String, Span> all = new LinkedHashMap<>();
-            for (Moment moment : present) {
+            for (StoreSnapshot moment : present) {
                 for (long next = 0; next >= 0; ) {
-                    Moment.History page =
+                    StoreSnapshot.History page =
                             moment.history(positions, bytes(BREAKS_PREFIX + only), next, PAGE_REVISIONS, PAGE_BYTES);
                     page.revisions().stream()
                             .flatMap(entry ->
@@ -324,7 +324,7 @@ public final class SourceRecords {
     private long endOfFirstComparison(String table) throws IOException {
         String prefix = RelayPeriod.COMPARED_PREFIX + table + "/";
         long earliest = Long.MAX_VALUE;
-        for (Moment moment : present) {
+        for (StoreSnapshot moment : present) {
             try (ScanCursor oldest = moment.scan(new StoreScan(
                     Bookkeeping.TABLE_OF_RELAY, KeyRange.prefix(bytes(prefix)), EntryDetail.VALUE, false, false, 1))) {
                 if (oldest.next()) {
@@ -341,7 +341,7 @@ public final class SourceRecords {
     private Collection<Span> gapsOf(String table) throws IOException {
         String prefix = RelayPeriod.GAP_PREFIX + table + "/";
         Map<Long, Span> gaps = new TreeMap<>();
-        for (Moment moment : present) {
+        for (StoreSnapshot moment : present) {
             for (KeyRange rest = KeyRange.prefix(bytes(prefix)); ; ) {
                 try (ScanCursor last = moment.scan(
                         new StoreScan(Bookkeeping.TABLE_OF_RELAY, rest, EntryDetail.PLACE, true, false, 1))) {
@@ -384,11 +384,12 @@ public final class SourceRecords {
     }
 
     /** The highest key among a source's reached times, and its highest time. Without one, the start of such keys and 0. */
-    private static Map.Entry<String, Long> newestReached(List<Moment> moments, String source) throws IOException {
+    private static Map.Entry<String, Long> newestReached(List<StoreSnapshot> moments, String source)
+            throws IOException {
         KeyRange times = KeyRange.prefix(bytes(REACHED_PREFIX + source + "/"));
         String highest = REACHED_PREFIX + source;
         long reached = 0;
-        for (Moment moment : moments) {
+        for (StoreSnapshot moment : moments) {
             try (ScanCursor newest =
                     moment.scan(new StoreScan(Bookkeeping.TABLE_OF_RELAY, times, EntryDetail.VALUE, true, false, 2))) {
                 // The operator's record has no time, and follows the one that it names.
@@ -410,7 +411,7 @@ public final class SourceRecords {
     /** Visits the present records whose keys begin with a prefix and a start. The visitor gets each key without the prefix. */
     private void scan(TableName table, String prefix, String start, BiConsumer<String, byte @Nullable []> visitor)
             throws IOException {
-        for (Moment moment : present) {
+        for (StoreSnapshot moment : present) {
             try (ScanCursor records =
                     moment.scan(StoreScan.of(table, KeyRange.prefix(bytes(prefix + start)), EntryDetail.VALUE))) {
                 while (records.next()) {
@@ -426,8 +427,9 @@ public final class SourceRecords {
         return key.getBytes(UTF_8);
     }
 
-    private static Map<String, String> get(List<Moment> moments, TableName table, String key) throws IOException {
-        for (Moment moment : moments) {
+    private static Map<String, String> get(List<StoreSnapshot> moments, TableName table, String key)
+            throws IOException {
+        for (StoreSnapshot moment : moments) {
             Entry entry = moment.get(table, bytes(key), EntryDetail.VALUE);
             if (entry != null) {
                 return fields(entry.revision().value());

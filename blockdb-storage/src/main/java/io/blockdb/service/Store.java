@@ -32,7 +32,7 @@ public interface Store {
      * Waits until the database is as current as asked, and fixes what will be read. The future fails with a {@link
      * NoSuchMomentException} if there is no such moment; with shards the first read may find that out instead.
      */
-    CompletableFuture<Moment> read(ReadPoint at);
+    CompletableFuture<StoreSnapshot> read(ReadPoint at);
 
     /** Begins a transaction. The caller commits it or rolls it back. */
     CompletableFuture<Tx> begin(Tx.Options options);

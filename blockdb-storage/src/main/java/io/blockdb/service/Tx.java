@@ -34,7 +34,7 @@ public interface Tx {
         }
     }
 
-    /** As {@link Moment#get}, with the transaction's own writes. */
+    /** As {@link StoreSnapshot#get}, with the transaction's own writes. */
     @Nullable
     Entry get(TableName table, byte[] key, EntryDetail detail) throws IOException;
 

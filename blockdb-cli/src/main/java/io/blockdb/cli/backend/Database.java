@@ -11,11 +11,11 @@ import io.blockdb.proof.Receipt;
 import io.blockdb.service.Entry;
 import io.blockdb.service.EntryKey;
 import io.blockdb.service.Maintenance;
-import io.blockdb.service.Moment;
 import io.blockdb.service.Proofs;
 import io.blockdb.service.ReadNotes;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.service.Store;
+import io.blockdb.service.StoreSnapshot;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -82,7 +82,7 @@ public interface Database extends ImportDatabase {
     }
 
     /** Every revision of a key, the newest first, including deletes and expired revisions. */
-    static List<Entry> history(Moment moment, TableName table, byte[] key) throws IOException {
+    static List<Entry> history(StoreSnapshot moment, TableName table, byte[] key) throws IOException {
         List<Entry> all = new ArrayList<>(
                 moment.history(table, key, 0, Integer.MAX_VALUE, Long.MAX_VALUE).revisions());
         Collections.reverse(all);
@@ -96,7 +96,7 @@ public interface Database extends ImportDatabase {
     }
 
     /** Each ledger by itself, as it is now. Each has its own system tables. Needs the right to read those. */
-    default List<Moment> eachLedger() throws IOException {
+    default List<StoreSnapshot> eachLedger() throws IOException {
         return List.of(now());
     }
 

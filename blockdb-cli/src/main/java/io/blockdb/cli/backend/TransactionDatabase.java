@@ -17,9 +17,9 @@ import io.blockdb.service.Entry;
 import io.blockdb.service.EntryDetail;
 import io.blockdb.service.EntryKey;
 import io.blockdb.service.Maintenance;
-import io.blockdb.service.Moment;
 import io.blockdb.service.Proofs;
 import io.blockdb.service.Store;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.service.Tx;
 import java.io.IOException;
 import java.util.List;
@@ -80,8 +80,8 @@ public final class TransactionDatabase implements Database {
     }
 
     @Override
-    public Moment now() throws IOException {
-        return new TransactionMoment(outside.now(), transaction);
+    public StoreSnapshot now() throws IOException {
+        return new TransactionSnapshot(outside.now(), transaction);
     }
 
     /** The refusal of what cannot be part of a transaction. */

@@ -23,7 +23,7 @@ import io.blockdb.db.copies.BackupEnd;
 import io.blockdb.db.format.DataDirectory;
 import io.blockdb.proof.CheckpointVerifier;
 import io.blockdb.proof.keys.KeyList;
-import io.blockdb.service.SavedThefts;
+import io.blockdb.service.SavedCompromisedKeys;
 import io.blockdb.text.CountFormat;
 import io.blockdb.text.Sizes;
 import io.blockdb.text.Text;
@@ -195,7 +195,7 @@ public final class RestoreCommand extends SentenceCommand {
         }
         ShardDirectories shards = new ShardDirectories(directory, root().options());
         for (int shard : shards.held()) {
-            for (String id : SavedThefts.of(list).loadInto(shards.directory(shard))) {
+            for (String id : SavedCompromisedKeys.of(list).loadInto(shards.directory(shard))) {
                 messages().note("the compromise of key " + id + " is recorded again, from the key list");
             }
         }

@@ -10,9 +10,9 @@ import io.blockdb.db.KeyRange;
 import io.blockdb.db.Operation;
 import io.blockdb.db.TableRules;
 import io.blockdb.service.EntryDetail;
-import io.blockdb.service.Moment;
 import io.blockdb.service.ScanCursor;
 import io.blockdb.service.StoreScan;
+import io.blockdb.service.StoreSnapshot;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,17 +29,17 @@ import org.jspecify.annotations.Nullable;
  * @param only the table whose definitions are read; null for the whole database
  */
 public record DefinitionsReader(
-        Database db, Moment snapshot, @Nullable TableName only) {
+        Database db, StoreSnapshot snapshot, @Nullable TableName only) {
 
     /**
      * Reads them.
      *
      * @param writersAt principals that still exist also get the role writer as they had it then; null for no such moment
      */
-    public Definitions read(Rights rights, @Nullable Moment writersAt) throws IOException {
+    public Definitions read(Permissions rights, @Nullable StoreSnapshot writersAt) throws IOException {
         TableRules rules = snapshot.rules();
         List<Definitions.Table> tables = new ArrayList<>();
-        for (Moment.Table table : snapshot.tables(false)) {
+        for (StoreSnapshot.Table table : snapshot.tables(false)) {
             TableName name = table.info().name();
             if (isWanted(name)) {
                 tables.add(new Definitions.Table(table.info(), table.retention(), table.proved(), rules.of(name)));
@@ -76,7 +76,7 @@ public record DefinitionsReader(
     }
 
     /** Whether somebody has written to the table {@code default}. */
-    static boolean hasDefaultKeys(Moment moment) throws IOException {
+    static boolean hasDefaultKeys(StoreSnapshot moment) throws IOException {
         try (ScanCursor keys =
                 moment.scan(new StoreScan(TableName.DEFAULT, KeyRange.all(), EntryDetail.KEY, false, false, 1))) {
             return keys.next();
@@ -87,7 +87,7 @@ public record DefinitionsReader(
         return only == null || Objects.equals(only, table);
     }
 
-    private List<Definitions.Granted> grants(@Nullable Moment writersAt) throws IOException {
+    private List<Definitions.Granted> grants(@Nullable StoreSnapshot writersAt) throws IOException {
         Map<String, SystemEntry> earlier =
                 writersAt == null ? Map.of() : SystemEntry.newest(writersAt, SystemEntry.PRINCIPALS, "");
         List<Definitions.Granted> all = new ArrayList<>();

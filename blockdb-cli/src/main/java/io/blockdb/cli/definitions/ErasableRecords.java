@@ -6,7 +6,7 @@ import io.blockdb.db.TableInfo;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.proof.ShardLayout;
 import io.blockdb.service.Entry;
-import io.blockdb.service.Moment;
+import io.blockdb.service.StoreSnapshot;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: one thread at a time.
  */
 public final class ErasableRecords {
-    private final List<Moment> ledgers;
+    private final List<StoreSnapshot> ledgers;
 
     public ErasableRecords(Database db) throws IOException {
         this.ledgers = db.eachLedger();
@@ -35,7 +35,7 @@ public final class ErasableRecords {
         }
         // Each shard has the same changes of a table, but under its own sequence numbers.
         List<NavigableMap<Long, Boolean>> changes = new ArrayList<>();
-        for (Moment ledger : ledgers) {
+        for (StoreSnapshot ledger : ledgers) {
             NavigableMap<Long, Boolean> erasable = new TreeMap<>();
             if (table.policy() == TablePolicy.WRITE_ONCE) {
                 erasable.put(-1L, false); // It may have had entries before it was created.

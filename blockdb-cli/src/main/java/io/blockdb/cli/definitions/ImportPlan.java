@@ -12,7 +12,7 @@ import io.blockdb.db.Operation;
 import io.blockdb.db.RetentionRule;
 import io.blockdb.db.TableInfo;
 import io.blockdb.proof.Checkpoint;
-import io.blockdb.service.Moment;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.service.TableDefinitions;
 import io.blockdb.text.CountFormat;
 import java.io.IOException;
@@ -201,7 +201,7 @@ public final class ImportPlan {
         definitions.indexes().forEach(index -> named.add(index.table()));
         boolean implicit = allowsImplicitTables();
         for (Definitions.Table table : definitions.tables()) {
-            Moment.Table existing = target.tables().get(table.name());
+            StoreSnapshot.Table existing = target.tables().get(table.name());
             if (existing != null && !isBegun()) {
                 conflicts.add(
                         "table '" + table.name() + "' exists, and definitions go only into new tables. To continue"
@@ -371,7 +371,7 @@ public final class ImportPlan {
             }
         }
         target.tables().values().stream()
-                .map(Moment.Table::info)
+                .map(StoreSnapshot.Table::info)
                 .filter(table -> !table.declared() && !table.name().equals(TableName.DEFAULT))
                 .filter(table -> others.contains(table.name()))
                 .findFirst()

@@ -10,9 +10,9 @@ import io.blockdb.client.wire.ResponseFields;
 import io.blockdb.db.KeyRange;
 import io.blockdb.service.Entry;
 import io.blockdb.service.EntryDetail;
-import io.blockdb.service.Moment;
 import io.blockdb.service.ScanCursor;
 import io.blockdb.service.StoreScan;
+import io.blockdb.service.StoreSnapshot;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,7 +21,7 @@ import java.util.Objects;
 import java.util.TreeMap;
 
 /**
- * An entry of a system table, with the fields that docs/internals/LEDGER.md describes. Unlike the lists of a {@link Moment}, these also
+ * An entry of a system table, with the fields that docs/internals/LEDGER.md describes. Unlike the lists of a {@link StoreSnapshot}, these also
  * show what was released, deleted or revoked.
  */
 record SystemEntry(long sequence, ResponseFields fields) {
@@ -34,7 +34,7 @@ record SystemEntry(long sequence, ResponseFields fields) {
     static final TableName PRINCIPALS = TableName.of("_principals");
 
     /** The newest entry of each key with a prefix, sorted by key. With shards, they are those of shard 0. */
-    static Map<String, SystemEntry> newest(Moment moment, TableName table, String prefix) throws IOException {
+    static Map<String, SystemEntry> newest(StoreSnapshot moment, TableName table, String prefix) throws IOException {
         Map<String, SystemEntry> entries = new TreeMap<>();
         KeyRange range = prefix.isEmpty() ? KeyRange.all() : KeyRange.prefix(prefix.getBytes(UTF_8));
         try (ScanCursor found = moment.scan(StoreScan.of(table, range, EntryDetail.VALUE))) {
@@ -46,7 +46,7 @@ record SystemEntry(long sequence, ResponseFields fields) {
     }
 
     /** All entries of a key, the newest first. */
-    static List<SystemEntry> history(Moment moment, TableName table, String key) throws IOException {
+    static List<SystemEntry> history(StoreSnapshot moment, TableName table, String key) throws IOException {
         List<SystemEntry> entries = new ArrayList<>();
         for (Entry entry : Database.history(moment, table, key.getBytes(UTF_8))) {
             entries.add(of(entry));

@@ -3,7 +3,7 @@ package io.blockdb.cli.definitions;
 import io.blockdb.access.Account;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.backend.Database;
-import io.blockdb.service.Moment;
+import io.blockdb.service.StoreSnapshot;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -21,11 +21,11 @@ public final class TargetState {
     private static final List<TableName> SYSTEM_TABLES = List.of(
             SystemEntry.HOLDS, SystemEntry.RULES, SystemEntry.RETENTION, SystemEntry.STATE, SystemEntry.INDEXES);
 
-    private final Map<TableName, Moment.Table> tables = new TreeMap<>();
+    private final Map<TableName, StoreSnapshot.Table> tables = new TreeMap<>();
     private final Map<TableName, Map<String, SystemEntry>> entries = new HashMap<>();
-    private final @Nullable Moment moment;
+    private final @Nullable StoreSnapshot moment;
     private final List<Account> accounts;
-    private final Rights rights;
+    private final Permissions rights;
     private final boolean sharded;
     private final long time;
 
@@ -37,20 +37,20 @@ public final class TargetState {
     public TargetState(long time) {
         this.moment = null;
         this.accounts = List.of();
-        this.rights = Rights.ALL;
+        this.rights = Permissions.ALL;
         this.sharded = false;
         this.time = time;
     }
 
     /** Reads the state of a database. The user must be an admin. */
     public TargetState(Database db) throws IOException {
-        this.rights = Rights.of(db).requireAdmin();
+        this.rights = Permissions.of(db).requireAdmin();
         this.accounts = db.accounts().accounts();
         this.sharded = db.spansShards();
         this.time = db.expiryAfter(Duration.ZERO);
-        Moment now = db.now();
+        StoreSnapshot now = db.now();
         this.moment = now;
-        for (Moment.Table table : now.tables(false)) {
+        for (StoreSnapshot.Table table : now.tables(false)) {
             TableName name = table.info().name();
             if (!name.equals(TableName.DEFAULT) || table.info().declared() || DefinitionsReader.hasDefaultKeys(now)) {
                 tables.put(name, table);
@@ -62,7 +62,7 @@ public final class TargetState {
     }
 
     /** The tables that were created or written to. */
-    Map<TableName, Moment.Table> tables() {
+    Map<TableName, StoreSnapshot.Table> tables() {
         return tables;
     }
 
@@ -80,7 +80,7 @@ public final class TargetState {
         return accounts;
     }
 
-    Rights rights() {
+    Permissions rights() {
         return rights;
     }
 

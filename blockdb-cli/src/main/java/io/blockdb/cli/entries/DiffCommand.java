@@ -20,11 +20,11 @@ import io.blockdb.db.RecordChange;
 import io.blockdb.db.Revision;
 import io.blockdb.service.DiffResult;
 import io.blockdb.service.Entry;
-import io.blockdb.service.Moment;
 import io.blockdb.service.NoSuchMomentException;
 import io.blockdb.service.ReadNotes;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.service.SearchNotes;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.text.Encoding;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
@@ -120,7 +120,7 @@ public final class DiffCommand extends BaseCommand {
 
     private int read(Database db, @Nullable AsOf first, DiffQuery query, DiffPrinter printer) throws IOException {
         SingleShardGuard.note(db, query.table(), messages());
-        Moment end = db.read(period.end().point());
+        StoreSnapshot end = db.read(period.end().point());
         ReadPoint start = first == null ? null : first.point();
         Listing listing = pages(
                 end, start, query, (change, names) -> printer.add(change, names, between(end, change, printer)::get));
@@ -160,7 +160,7 @@ public final class DiffCommand extends BaseCommand {
         void accept(RecordChange change, Map<String, String> names) throws IOException;
     }
 
-    private Listing pages(Moment end, @Nullable ReadPoint first, DiffQuery query, ChangeHandler handler)
+    private Listing pages(StoreSnapshot end, @Nullable ReadPoint first, DiffQuery query, ChangeHandler handler)
             throws IOException {
         DiffTotals totals = DiffTotals.NONE;
         ReadPoint start = first;
@@ -182,7 +182,7 @@ public final class DiffCommand extends BaseCommand {
     }
 
     /** The values that the printer needs and the change lacks, by their sequences. */
-    private Map<Long, RecordChange.Value> between(Moment end, RecordChange change, DiffPrinter printer)
+    private Map<Long, RecordChange.Value> between(StoreSnapshot end, RecordChange change, DiffPrinter printer)
             throws IOException {
         Map<Long, RecordChange.Value> values = new HashMap<>();
         OptionalLong first = printer.firstLackingValue(change);

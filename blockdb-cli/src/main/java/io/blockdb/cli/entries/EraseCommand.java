@@ -27,7 +27,7 @@ import io.blockdb.service.Entry;
 import io.blockdb.service.ErasedRecord;
 import io.blockdb.service.ErasedValue;
 import io.blockdb.service.ErrorCode;
-import io.blockdb.service.Moment;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.text.CountFormat;
 import io.blockdb.text.Encoding;
 import io.blockdb.text.Text;
@@ -328,7 +328,7 @@ public final class EraseCommand extends RecordsCommand {
     /** Lists the entries of the key, for a command without --sequence. */
     private int candidates(String given, TableName name, byte[] key) throws IOException {
         return database().reading(db -> {
-            Moment.History history = db.now().history(name, key, 0, CANDIDATES_MAX, CANDIDATE_BYTES);
+            StoreSnapshot.History history = db.now().history(name, key, 0, CANDIDATES_MAX, CANDIDATE_BYTES);
             List<Entry> entries = new ArrayList<>(history.revisions());
             Collections.reverse(entries);
             PreviousLedgers.remind(db, messages(), "erasure");

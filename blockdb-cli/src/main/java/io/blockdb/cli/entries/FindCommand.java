@@ -16,8 +16,8 @@ import io.blockdb.db.Hits;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.Query;
 import io.blockdb.service.EntryDetail;
-import io.blockdb.service.Moment;
 import io.blockdb.service.SearchResultPage;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.text.CountFormat;
 import io.blockdb.text.TableNames;
 import io.blockdb.text.UsageException;
@@ -175,14 +175,14 @@ public final class FindCommand extends RecordsCommand {
         return scanLimit == null && db instanceof EmbeddedDatabase ? query.scanMax(Long.MAX_VALUE) : query;
     }
 
-    private Moment moment(Database db, Query query) throws IOException {
-        Moment moment = AtOption.of(db, sinceExpired.with(at));
+    private StoreSnapshot moment(Database db, Query query) throws IOException {
+        StoreSnapshot moment = AtOption.of(db, sinceExpired.with(at));
         messages().notes(db.notes().ofRange(query.table(), sinceExpired.point(at), KeyRange.all()));
         return moment;
     }
 
     private int count(Database db, Query query, OutputFormat format) throws IOException {
-        Moment moment = moment(db, query);
+        StoreSnapshot moment = moment(db, query);
         SearchResultPage counted = moment.find(query, EntryDetail.KEY, session().cancellation()::check);
         noteIfNone(db, query, counted.count());
         noteGaps(counted);
@@ -247,7 +247,7 @@ public final class FindCommand extends RecordsCommand {
     private int print(Database db, Query query, OutputFormat format, long most) throws IOException {
         // One more than is shown, to know whether there are more.
         Query page = query.limit((int) Math.min(Query.LIMIT_MAX, most == Long.MAX_VALUE ? most : most + 1));
-        Moment moment = moment(db, query);
+        StoreSnapshot moment = moment(db, query);
         long written = 0;
         long examined = 0;
         boolean more = false;
@@ -289,7 +289,8 @@ public final class FindCommand extends RecordsCommand {
         return ExitCode.DONE;
     }
 
-    private void noteHow(Moment moment, GapWarnings gaps, @Nullable String index, long examined) throws IOException {
+    private void noteHow(StoreSnapshot moment, GapWarnings gaps, @Nullable String index, long examined)
+            throws IOException {
         out().flush();
         boolean checked = gaps.complete(moment, session().cancellation()::check);
         gaps.print(messages());

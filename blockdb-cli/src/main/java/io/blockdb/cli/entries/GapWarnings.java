@@ -4,8 +4,8 @@ import io.blockdb.cli.output.ErrorOutput;
 import io.blockdb.db.Hits.Gap;
 import io.blockdb.db.Query;
 import io.blockdb.service.EntryDetail;
-import io.blockdb.service.Moment;
 import io.blockdb.service.SearchResultPage;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.text.CountFormat;
 import java.io.IOException;
 import java.util.HashMap;
@@ -60,7 +60,7 @@ final class GapWarnings {
     }
 
     /** Counts the gaps of the whole table, if that is missing and quick. Returns whether they are known now. */
-    boolean complete(Moment moment, Runnable goingOn) throws IOException {
+    boolean complete(StoreSnapshot moment, Runnable goingOn) throws IOException {
         // A page from a server does not say which of the chosen fields are unknown.
         if (query.fields().isEmpty() && (whole || (query.where() + query.order()).isBlank())) {
             return true;

@@ -16,8 +16,8 @@ import io.blockdb.db.DiffTotals;
 import io.blockdb.db.Hits;
 import io.blockdb.service.ActivityRequest;
 import io.blockdb.service.ActivityResult;
-import io.blockdb.service.Moment;
 import io.blockdb.service.SearchNotes;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.text.CountFormat;
 import io.blockdb.text.TableNames;
 import io.blockdb.text.UsageException;
@@ -148,7 +148,7 @@ public final class LogCommand extends BaseCommand {
     private int list(Database db, @Nullable TableName only, ActivityQuery query, LogPrinter printer)
             throws IOException {
         AsOf start = period.start(messages());
-        Moment now = db.now();
+        StoreSnapshot now = db.now();
         long wanted = limit != null ? limit : format() == OutputFormat.TABLE ? LIMIT_FOR_PEOPLE : Long.MAX_VALUE;
         long found = 0;
         long examined = 0;

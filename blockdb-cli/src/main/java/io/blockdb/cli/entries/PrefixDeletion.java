@@ -19,10 +19,10 @@ import io.blockdb.db.TablePolicy;
 import io.blockdb.db.WriteBatch;
 import io.blockdb.service.Cut;
 import io.blockdb.service.EntryDetail;
-import io.blockdb.service.Moment;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.service.ScanCursor;
 import io.blockdb.service.StoreScan;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.text.CountFormat;
 import io.blockdb.text.Text;
 import io.blockdb.text.WriteLimits;
@@ -97,8 +97,8 @@ public final class PrefixDeletion {
     }
 
     private Plan plan(Database db) throws IOException {
-        Moment now = db.now();
-        for (Moment.Table listed : now.tables(false)) {
+        StoreSnapshot now = db.now();
+        for (StoreSnapshot.Table listed : now.tables(false)) {
             TableInfo info = listed.info();
             if (info.name().equals(table) && info.policy() != TablePolicy.VERSIONED) {
                 throw new RefusedException(

@@ -6,7 +6,7 @@ import io.blockdb.cli.output.ErrorOutput;
 import io.blockdb.db.DueCount;
 import io.blockdb.db.Hold;
 import io.blockdb.db.RetentionRule;
-import io.blockdb.service.Moment;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.text.CountFormat;
 import io.blockdb.text.Text;
 import java.io.IOException;
@@ -24,7 +24,7 @@ final class ResumePreview {
             return false;
         }
         breaks.forEach(sentence -> messages.line(Text.printable(sentence)));
-        Moment now = db.now();
+        StoreSnapshot now = db.now();
         List<Hold> holds = now.holds();
         for (var table : now.tables(false)) {
             TableName name = table.info().name();

@@ -22,10 +22,10 @@ import io.blockdb.db.KeyRange;
 import io.blockdb.db.Revision;
 import io.blockdb.proof.StateQuestion;
 import io.blockdb.service.EntryDetail;
-import io.blockdb.service.Moment;
 import io.blockdb.service.ReadNotes;
 import io.blockdb.service.ScanCursor;
 import io.blockdb.service.StoreScan;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.util.List;
@@ -198,7 +198,7 @@ public final class ScanCommand extends RecordsCommand {
     private boolean scan(Database db, TableName name, KeyRange range, OutputFormat format, long most)
             throws IOException {
         SingleShardGuard.note(db, name, messages());
-        Moment moment = AtOption.of(db, sinceExpired.with(at));
+        StoreSnapshot moment = AtOption.of(db, sinceExpired.with(at));
         StoreScan scan = new StoreScan(
                 name, range, keysOnly ? EntryDetail.KEY : EntryDetail.VALUE, reverse, false, StoreScan.MANY);
         long written = 0;

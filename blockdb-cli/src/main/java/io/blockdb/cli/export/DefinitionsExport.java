@@ -10,7 +10,7 @@ import io.blockdb.cli.definitions.DefinitionLines;
 import io.blockdb.cli.definitions.Definitions;
 import io.blockdb.cli.definitions.DefinitionsReader;
 import io.blockdb.cli.definitions.ErasableRecords;
-import io.blockdb.cli.definitions.Rights;
+import io.blockdb.cli.definitions.Permissions;
 import io.blockdb.cli.options.AtOption;
 import io.blockdb.cli.output.ErrorOutput;
 import io.blockdb.cli.prove.LedgerOption;
@@ -23,7 +23,7 @@ import io.blockdb.imports.rows.DefinitionsInput.Mark;
 import io.blockdb.postgres.records.FollowedTables;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.service.Entry;
-import io.blockdb.service.Moment;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.text.CountFormat;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
@@ -66,7 +66,7 @@ final class DefinitionsExport {
 
     /** Also checks that the user may export the definitions of the whole database. */
     private static boolean isDirectory(Database db) throws IOException {
-        Rights.of(db).requireAdmin();
+        Permissions.of(db).requireAdmin();
         if (db instanceof EmbeddedDatabase
                 && EmbeddedDatabase.engine(db).shard().layout() != null) {
             throw new UsageException("this directory holds only one shard; to export with --definitions, start the"
@@ -76,10 +76,11 @@ final class DefinitionsExport {
     }
 
     /** Writes the file, and returns its definitions. */
-    Definitions write(Database db, Moment snapshot, @Nullable TableName only, Exporter exporter, OutputStream out)
+    Definitions write(
+            Database db, StoreSnapshot snapshot, @Nullable TableName only, Exporter exporter, OutputStream out)
             throws IOException {
         DefinitionsReader reader = new DefinitionsReader(db, snapshot, only);
-        Definitions definitions = reader.read(Rights.of(db), writersAt == null ? null : writersMoment(db));
+        Definitions definitions = reader.read(Permissions.of(db), writersAt == null ? null : writersMoment(db));
         if (only != null && definitions.tables().isEmpty()) {
             return definitions;
         }
@@ -159,7 +160,7 @@ final class DefinitionsExport {
         }
     }
 
-    private Moment writersMoment(Database db) throws IOException {
+    private StoreSnapshot writersMoment(Database db) throws IOException {
         try {
             return AtOption.of(db, writersAt);
         } catch (UsageException e) {
@@ -168,7 +169,7 @@ final class DefinitionsExport {
     }
 
     /** Gets a checkpoint of each ledger that covers the snapshot. */
-    private void sign(Moment snapshot) throws IOException {
+    private void sign(StoreSnapshot snapshot) throws IOException {
         List<Long> heights = snapshot.cut().heights();
         if (checkpoints.isEmpty()) {
             for (DatabaseProvider ledger : new LedgerOption().all(source)) {

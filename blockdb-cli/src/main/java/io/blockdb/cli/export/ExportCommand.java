@@ -5,7 +5,7 @@ import io.blockdb.cli.backend.Database;
 import io.blockdb.cli.backend.EmbeddedDatabase;
 import io.blockdb.cli.definitions.Definitions;
 import io.blockdb.cli.definitions.DefinitionsReader;
-import io.blockdb.cli.definitions.Rights;
+import io.blockdb.cli.definitions.Permissions;
 import io.blockdb.cli.options.AtOption;
 import io.blockdb.cli.options.AttachedValueCheck;
 import io.blockdb.cli.options.BaseCommand;
@@ -24,7 +24,7 @@ import io.blockdb.imports.rows.DataFormat;
 import io.blockdb.postgres.records.FollowedTables;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.service.Cut;
-import io.blockdb.service.Moment;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.text.CountFormat;
 import io.blockdb.text.TableNames;
 import io.blockdb.text.Text;
@@ -205,7 +205,7 @@ public final class ExportCommand extends BaseCommand {
         }
         DefinitionsExport export = new DefinitionsExport(database(), messages(), writersAt, !noRecords);
         return database().reading(db -> {
-            Moment snapshot = db.now();
+            StoreSnapshot snapshot = db.now();
             Exporter exporter;
             Definitions written;
             try (ExportTarget target = ExportTarget.open("--output", file, force, out(), /* ownerOnly= */ true);
@@ -279,7 +279,7 @@ public final class ExportCommand extends BaseCommand {
 
     private int export(Database db, @Nullable TableName only, KeyRange range, ExportTarget target, ExportRowWriter rows)
             throws IOException {
-        Moment snapshot = AtOption.of(db, at);
+        StoreSnapshot snapshot = AtOption.of(db, at);
         messages().notes(db.notes().ofExport(only, sinceExpired.point(at), range));
         boolean shown = showsProgress();
         Exporter exporter;
@@ -303,10 +303,10 @@ public final class ExportCommand extends BaseCommand {
     }
 
     /** Names the definitions that the file lacks. It says the same whether or not there are some that the user may not see. */
-    private void noteLeftBehind(Database db, Moment snapshot, @Nullable TableName only, boolean lacksErased) {
+    private void noteLeftBehind(Database db, StoreSnapshot snapshot, @Nullable TableName only, boolean lacksErased) {
         String lacking;
         try {
-            Rights rights = Rights.of(db);
+            Permissions rights = Permissions.of(db);
             lacking =
                     new DefinitionsReader(db, snapshot, only).read(rights, null).summary();
             if (!rights.audits()) {
@@ -326,7 +326,7 @@ public final class ExportCommand extends BaseCommand {
     }
 
     /** @param carried the definitions in the file; empty if there are none */
-    private void report(Moment snapshot, Exporter exporter, long tables, String carried) throws IOException {
+    private void report(StoreSnapshot snapshot, Exporter exporter, long tables, String carried) throws IOException {
         if (exporter.erased() > 0) {
             messages()
                     .note("%s left out: the %s erased"
@@ -348,7 +348,7 @@ public final class ExportCommand extends BaseCommand {
         }
     }
 
-    private boolean indexed(Moment snapshot) throws IOException {
+    private boolean indexed(StoreSnapshot snapshot) throws IOException {
         try {
             snapshot.tables(false);
             return true;

@@ -12,9 +12,9 @@ import io.blockdb.db.Revision;
 import io.blockdb.db.TableInfo;
 import io.blockdb.service.Entry;
 import io.blockdb.service.EntryDetail;
-import io.blockdb.service.Moment;
 import io.blockdb.service.ScanCursor;
 import io.blockdb.service.StoreScan;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.text.CountFormat;
 import java.io.IOException;
 import java.util.List;
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: one thread at a time.
  */
 public final class Exporter {
-    private final Moment snapshot;
+    private final StoreSnapshot snapshot;
     private final @Nullable TableName only;
     private final KeyRange range;
     private final ExportRowWriter rows;
@@ -44,7 +44,7 @@ public final class Exporter {
      * @param bar shows the progress; null: no progress is shown
      */
     public Exporter(
-            Moment snapshot,
+            StoreSnapshot snapshot,
             @Nullable TableName only,
             KeyRange range,
             ExportRowWriter rows,
@@ -74,7 +74,7 @@ public final class Exporter {
     /** Reads the index. The entries of each table are in the order of their keys. */
     public void fromIndex() throws IOException {
         List<TableInfo> infos = snapshot.tables(false).stream()
-                .map(Moment.Table::info)
+                .map(StoreSnapshot.Table::info)
                 .filter(info -> only == null || info.name().equals(only))
                 .toList();
         begin(infos);

@@ -18,11 +18,11 @@ import io.blockdb.postgres.check.FollowCheck;
 import io.blockdb.postgres.check.FollowStatus;
 import io.blockdb.postgres.columns.FollowOption;
 import io.blockdb.postgres.columns.Selection;
+import io.blockdb.postgres.follow.Connector;
 import io.blockdb.postgres.follow.FollowRemoval;
-import io.blockdb.postgres.follow.Follower;
 import io.blockdb.postgres.progress.FollowProgress;
+import io.blockdb.postgres.source.ConnectorName;
 import io.blockdb.postgres.source.FollowException;
-import io.blockdb.postgres.source.FollowerName;
 import io.blockdb.postgres.source.Source;
 import io.blockdb.postgres.sql.PostgresUrl;
 import io.blockdb.postgres.sql.SqlSession;
@@ -134,7 +134,7 @@ public final class FollowCommand extends SentenceCommand {
                 ? null
                 : new PostgresUrl(address, "follow", "SOURCE", session().streams()::variable);
         boolean json = format() == OutputFormat.JSON;
-        FollowerName chosen = name == null ? null : new FollowerName(name);
+        ConnectorName chosen = name == null ? null : new ConnectorName(name);
         if (show != null) {
             return show(show, url, chosen, json);
         } else if (url == null) {
@@ -196,7 +196,7 @@ public final class FollowCommand extends SentenceCommand {
         }
     }
 
-    private int status(PostgresUrl url, @Nullable FollowerName chosen, boolean json) throws IOException, SQLException {
+    private int status(PostgresUrl url, @Nullable ConnectorName chosen, boolean json) throws IOException, SQLException {
         try (Source source = new Source(url, chosen)) {
             FollowStatus found = new FollowStatus(source, server());
             if (json) {
@@ -209,14 +209,14 @@ public final class FollowCommand extends SentenceCommand {
     }
 
     /** Reads only the ledger, so it also works when the source is gone. */
-    private int show(long xid, @Nullable PostgresUrl url, @Nullable FollowerName chosen, boolean json)
+    private int show(long xid, @Nullable PostgresUrl url, @Nullable ConnectorName chosen, boolean json)
             throws IOException {
         if (xid < 0) {
             throw new UsageException("--show: expected the id of a transaction, found " + xid);
         }
-        FollowerName follower = chosen != null || url == null || url.database().isEmpty()
+        ConnectorName follower = chosen != null || url == null || url.database().isEmpty()
                 ? chosen
-                : FollowerName.ofDatabase(url.database());
+                : ConnectorName.ofDatabase(url.database());
         if (follower == null) {
             throw new UsageException("--show needs --name, or a SOURCE with its database");
         }
@@ -268,11 +268,11 @@ public final class FollowCommand extends SentenceCommand {
         return new RemoteLedgerServer(RemoteDatabaseProvider.required(root(), "follow"));
     }
 
-    private String follow(PostgresUrl url, @Nullable FollowerName chosen, Selection selection)
+    private String follow(PostgresUrl url, @Nullable ConnectorName chosen, Selection selection)
             throws IOException, SQLException {
         try (TerminalReporter reporter = new TerminalReporter(session(), "Following");
                 FollowProgress progress = new FollowProgress(reporter, metricsFile)) {
-            runUntilSignal(new Follower(server(), selection, once, repair, failover, progress), url, chosen);
+            runUntilSignal(new Connector(server(), selection, once, repair, failover, progress), url, chosen);
             return "Recorded " + CountFormat.format(progress.written(), "change");
         }
     }
@@ -281,7 +281,7 @@ public final class FollowCommand extends SentenceCommand {
      * A signal leaves the follower two seconds to record the source's time.
      * If that fails, the time that it recorded last stays in force.
      */
-    private static void runUntilSignal(Follower follower, PostgresUrl url, @Nullable FollowerName chosen)
+    private static void runUntilSignal(Connector follower, PostgresUrl url, @Nullable ConnectorName chosen)
             throws IOException, SQLException {
         CompletableFuture<Boolean> ended = new CompletableFuture<>();
         Thread atExit = new Thread(() -> {
@@ -301,7 +301,7 @@ public final class FollowCommand extends SentenceCommand {
         }
     }
 
-    private CheckReport check(PostgresUrl url, @Nullable FollowerName chosen, Selection selection)
+    private CheckReport check(PostgresUrl url, @Nullable ConnectorName chosen, Selection selection)
             throws IOException, SQLException {
         try (TerminalReporter reporter = new TerminalReporter(session(), "Checking");
                 FollowProgress progress = new FollowProgress(reporter, null);
@@ -311,7 +311,7 @@ public final class FollowCommand extends SentenceCommand {
         }
     }
 
-    private String remove(PostgresUrl url, @Nullable FollowerName chosen, Selection selection)
+    private String remove(PostgresUrl url, @Nullable ConnectorName chosen, Selection selection)
             throws IOException, SQLException {
         try (TerminalReporter reporter = new TerminalReporter(session(), "Removing");
                 FollowProgress progress = new FollowProgress(reporter, null);

@@ -10,10 +10,10 @@ import io.blockdb.imports.Importer;
 import io.blockdb.imports.rows.ContentCheck;
 import io.blockdb.proof.Sha256;
 import io.blockdb.service.EntryDetail;
-import io.blockdb.service.Moment;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.service.ScanCursor;
 import io.blockdb.service.StoreScan;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -76,7 +76,7 @@ public final class ImportJournal {
     }
 
     /** The entry for an id, and the ledger that has it. */
-    private record Id(Moment ledger, Revision entry) {
+    private record Id(StoreSnapshot ledger, Revision entry) {
         long timestamp() throws IOException {
             return Database.history(ledger, REQUESTS, entry.key())
                     .get(0)
@@ -180,7 +180,7 @@ public final class ImportJournal {
         // A key of _requests is the author, a zero byte, and the id.
         byte[] key = (onBehalfOf.through(db.author()) + "\0" + prefix + begin).getBytes(StandardCharsets.UTF_8);
         List<Id> found = new ArrayList<>();
-        for (Moment ledger : db.eachLedger()) {
+        for (StoreSnapshot ledger : db.eachLedger()) {
             try (ScanCursor ids =
                     ledger.scan(new StoreScan(REQUESTS, KeyRange.prefix(key), EntryDetail.VALUE, newest, true, 1))) {
                 if (ids.next()) {

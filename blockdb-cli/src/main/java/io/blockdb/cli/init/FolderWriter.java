@@ -15,8 +15,8 @@ import io.blockdb.db.BlockDb;
 import io.blockdb.db.LedgerKey;
 import io.blockdb.db.Options;
 import io.blockdb.proof.CheckpointVerifier.KeyEnd;
+import io.blockdb.service.SavedCompromisedKeys;
 import io.blockdb.service.SavedKeys;
-import io.blockdb.service.SavedThefts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -117,7 +117,7 @@ final class FolderWriter {
         for (LedgerKey key : existing.keys()) {
             KeyEnd stolen = existing.stolen().get(key.key().keyId());
             if (stolen != null) {
-                SavedThefts.saveTo(keep.resolve(Layout.SIGNING_KEYS), key.key(), stolen);
+                SavedCompromisedKeys.saveTo(keep.resolve(Layout.SIGNING_KEYS), key.key(), stolen);
             } else if (existing.privateKeys().has(key)) {
                 existing.privateKeys().saveTo(keep.resolve(Layout.SIGNING_KEYS), key);
             }

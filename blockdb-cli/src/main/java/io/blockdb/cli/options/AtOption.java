@@ -4,8 +4,8 @@ import io.blockdb.cli.backend.Database;
 import io.blockdb.client.AsOf;
 import io.blockdb.postgres.history.SourceTime;
 import io.blockdb.service.Cut;
-import io.blockdb.service.Moment;
 import io.blockdb.service.ReadPoint;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.time.Instant;
@@ -100,7 +100,7 @@ public record AtOption(
      *
      * @throws UsageException if there is no such block, or the time is before the first one or in the future
      */
-    public static Moment of(Database db, @Nullable AtOption at) throws IOException {
+    public static StoreSnapshot of(Database db, @Nullable AtOption at) throws IOException {
         if (at == null || (at.isTime && at.moment == PRESENT)) {
             return db.now();
         }

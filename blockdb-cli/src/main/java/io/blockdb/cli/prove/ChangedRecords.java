@@ -6,8 +6,8 @@ import io.blockdb.db.Query;
 import io.blockdb.db.RecordChange;
 import io.blockdb.evidence.EvidenceSelection;
 import io.blockdb.service.DiffResult;
-import io.blockdb.service.Moment;
 import io.blockdb.service.ReadPoint;
+import io.blockdb.service.StoreSnapshot;
 import java.io.IOException;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  */
 record ChangedRecords(long count, EvidenceSelection cover) {
     /** Finds those of a selection. */
-    static ChangedRecords find(EvidenceSelection within, @Nullable ReadPoint from, Moment to, Cancellation cancellation)
+    static ChangedRecords find(
+            EvidenceSelection within, @Nullable ReadPoint from, StoreSnapshot to, Cancellation cancellation)
             throws IOException {
         DiffQuery query =
                 DiffQuery.of(within.table()).range(within.range()).keysOnly().limit(Query.LIMIT_MAX);

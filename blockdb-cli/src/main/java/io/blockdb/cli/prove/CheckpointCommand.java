@@ -12,7 +12,7 @@ import io.blockdb.cli.output.ExitCode;
 import io.blockdb.client.wire.ProofCalls;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.StateQuestion;
-import io.blockdb.service.Moment;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.text.CountFormat;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
@@ -81,7 +81,7 @@ public final class CheckpointCommand extends BaseCommand {
                         .toList();
         String done = database().signing(db -> {
             List<TableName> tables = db.now().tables(false).stream()
-                    .filter(Moment.Table::proved)
+                    .filter(StoreSnapshot.Table::proved)
                     .map(table -> table.info().name())
                     .toList();
             if (tables.isEmpty()) {

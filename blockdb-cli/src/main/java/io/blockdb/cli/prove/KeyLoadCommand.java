@@ -5,8 +5,8 @@ import io.blockdb.cli.options.BaseCommand;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.db.LedgerKey;
 import io.blockdb.db.MemberFiles;
+import io.blockdb.service.SavedCompromisedKeys;
 import io.blockdb.service.SavedKeys;
-import io.blockdb.service.SavedThefts;
 import io.blockdb.text.Text;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
@@ -81,7 +81,7 @@ final class KeyLoadCommand extends BaseCommand {
         root().requireDirectory("key load", "run it with -d on the server's machine");
         refuseTrial(root().directory());
         SavedKeys saved = SavedKeys.read(places);
-        SavedThefts thefts = SavedThefts.read(places);
+        SavedCompromisedKeys thefts = SavedCompromisedKeys.read(places);
         List<Plan> plans = new ArrayList<>();
         for (DatabaseProvider ledger : LedgerOption.each(database())) {
             plans.add(plan(ledger, saved, thefts));
@@ -124,7 +124,7 @@ final class KeyLoadCommand extends BaseCommand {
     }
 
     /** Decides about one ledger, and changes nothing. */
-    private Plan plan(DatabaseProvider ledger, SavedKeys saved, SavedThefts thefts) throws IOException {
+    private Plan plan(DatabaseProvider ledger, SavedKeys saved, SavedCompromisedKeys thefts) throws IOException {
         Path directory = Objects.requireNonNull(ledger.directory());
         List<String> notes = new ArrayList<>();
         List<LedgerKey> keys = withoutStolen(ledger, saved, thefts, notes);
@@ -179,7 +179,8 @@ final class KeyLoadCommand extends BaseCommand {
 
     /** The keys of a ledger, except those that it or the saved files know as stolen. */
     private static List<LedgerKey> withoutStolen(
-            DatabaseProvider ledger, SavedKeys saved, SavedThefts thefts, List<String> notes) throws IOException {
+            DatabaseProvider ledger, SavedKeys saved, SavedCompromisedKeys thefts, List<String> notes)
+            throws IOException {
         Set<String> recorded = ledger.reading(db -> db.proofs().stolenKeys()).keySet();
         List<LedgerKey> keys = new ArrayList<>();
         for (LedgerKey key : ledger.reading(db -> db.proofs().keys())) {

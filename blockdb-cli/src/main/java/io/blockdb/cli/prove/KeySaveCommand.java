@@ -5,8 +5,8 @@ import io.blockdb.cli.options.BaseCommand;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.db.LedgerKey;
 import io.blockdb.proof.CheckpointVerifier.KeyEnd;
+import io.blockdb.service.SavedCompromisedKeys;
 import io.blockdb.service.SavedKeys;
-import io.blockdb.service.SavedThefts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -49,7 +49,8 @@ final class KeySaveCommand extends BaseCommand {
             for (LedgerKey key : keys) {
                 KeyEnd end = stolen.get(key.key().keyId());
                 if (end != null) {
-                    out().line(SavedThefts.saveTo(folder, key.key(), end).toString());
+                    out().line(SavedCompromisedKeys.saveTo(folder, key.key(), end)
+                            .toString());
                     saved++;
                 }
             }

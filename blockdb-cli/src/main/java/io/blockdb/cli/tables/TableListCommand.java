@@ -11,7 +11,7 @@ import io.blockdb.db.RetentionRule;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.TableRules;
 import io.blockdb.db.TableSize;
-import io.blockdb.service.Moment;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.text.CountFormat;
 import java.io.IOException;
 import java.time.Duration;
@@ -62,8 +62,8 @@ final class TableListCommand extends RecordsCommand {
     }
 
     private int list(Database db, OutputFormat format) throws IOException {
-        Moment now = db.now();
-        List<Moment.Table> tables = now.tables(true);
+        StoreSnapshot now = db.now();
+        List<StoreSnapshot.Table> tables = now.tables(true);
         TableRules rules = now.rules();
         boolean shown = format == OutputFormat.TABLE;
         List<Column> columns = format == OutputFormat.RAW ? COLUMNS.subList(0, RAW_COLUMNS) : COLUMNS;
@@ -74,7 +74,7 @@ final class TableListCommand extends RecordsCommand {
         if (periods) {
             all.addAll(PERIODS);
         }
-        boolean proved = format != OutputFormat.RAW && tables.stream().anyMatch(Moment.Table::proved);
+        boolean proved = format != OutputFormat.RAW && tables.stream().anyMatch(StoreSnapshot.Table::proved);
         if (proved) {
             all.add(Column.flag("proved", "PROVED"));
         }
@@ -83,7 +83,7 @@ final class TableListCommand extends RecordsCommand {
             all.add(Column.text("require", "REQUIRE"));
         }
         try (Rows rows = Rows.of(format, session(), all)) {
-            for (Moment.Table listed : tables) {
+            for (StoreSnapshot.Table listed : tables) {
                 TableInfo table = listed.info();
                 TableSize size = listed.size();
                 List<@Nullable Object> row = new ArrayList<>(

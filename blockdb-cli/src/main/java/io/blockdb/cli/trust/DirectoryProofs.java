@@ -25,11 +25,11 @@ import io.blockdb.service.DiffResult;
 import io.blockdb.service.EntryDetail;
 import io.blockdb.service.EntryKey;
 import io.blockdb.service.LedgerEvidence;
-import io.blockdb.service.Moment;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.service.ReceiptRights;
 import io.blockdb.service.ScanCursor;
 import io.blockdb.service.StoreScan;
+import io.blockdb.service.StoreSnapshot;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -204,7 +204,7 @@ record DirectoryProofs(Database db, @Nullable String cannotSign) implements Untr
     /** A cursor is the first sequence of its page. */
     @Override
     public Hints history(TableName table, byte[] key, @Nullable String cursor) {
-        Moment.History page =
+        StoreSnapshot.History page =
                 read(() -> db.now().history(table, key, cursor == null ? 0 : Long.parseLong(cursor), PAGE, PAGE_BYTES));
         return new Hints(
                 page.revisions().stream()

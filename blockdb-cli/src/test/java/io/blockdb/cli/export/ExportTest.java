@@ -19,7 +19,7 @@ import io.blockdb.db.Revision;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.db.WriteBatch;
 import io.blockdb.imports.rows.DataFormat;
-import io.blockdb.service.Moment;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.testing.Seed;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -381,7 +381,7 @@ final class ExportTest {
                 db.put(VERSIONS, bytes("k" + i), bytes("before"));
             }
             AtomicBoolean done = new AtomicBoolean();
-            Moment snapshot = new EmbeddedDatabase(db).now();
+            StoreSnapshot snapshot = new EmbeddedDatabase(db).now();
             CompletableFuture<Void> writer = CompletableFuture.runAsync(() -> write(db, done));
             try {
                 for (int round = 0; round < 10; round++) {

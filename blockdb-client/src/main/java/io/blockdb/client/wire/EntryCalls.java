@@ -13,7 +13,7 @@ import io.blockdb.service.BlockRef;
 import io.blockdb.service.Cut;
 import io.blockdb.service.Entry;
 import io.blockdb.service.EntryDetail;
-import io.blockdb.service.Moment;
+import io.blockdb.service.StoreSnapshot;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -33,7 +33,7 @@ public final class EntryCalls {
      * @param entries the number of its entries
      */
     public record Tables(
-            List<Moment.Table> tables, @Nullable Cut cut, long entries, TableRules rules) {}
+            List<StoreSnapshot.Table> tables, @Nullable Cut cut, long entries, TableRules rules) {}
 
     /**
      * An entry that a watch delivers.
@@ -112,8 +112,8 @@ public final class EntryCalls {
         return new TableRules(!all.has("implicit_tables") || all.isTrue("implicit_tables"), conditions);
     }
 
-    private static Moment.Table table(ResponseFields table) throws IOException {
-        return new Moment.Table(
+    private static StoreSnapshot.Table table(ResponseFields table) throws IOException {
+        return new StoreSnapshot.Table(
                 tableInfo(table),
                 table.has("entries") ? new TableSize(table.count("entries"), table.isTrue("entries_estimated")) : null,
                 retention(table),

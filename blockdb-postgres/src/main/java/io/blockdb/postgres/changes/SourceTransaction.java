@@ -61,7 +61,7 @@ final class SourceTransaction {
 
     private final LogMessage.Begin begin;
     private final Position start;
-    private final RowJudge judge;
+    private final PreviousVersionCheck judge;
     private final MigrationWatcher watcher;
     private final RowStore store;
     private final Position.Partial resumed;
@@ -83,7 +83,7 @@ final class SourceTransaction {
     /** The origin of the row that the last change has deleted from a partitioned table. */
     private @Nullable RowKey justDeleted;
 
-    SourceTransaction(LogMessage.Begin begin, Position position, RowJudge judge, TableFamilies families) {
+    SourceTransaction(LogMessage.Begin begin, Position position, PreviousVersionCheck judge, TableFamilies families) {
         this.begin = begin;
         this.start = position.dated(begin.micros());
         this.judge = judge;
@@ -306,7 +306,7 @@ final class SourceTransaction {
         }
     }
 
-    private void obey(RowKey key, RowJudge.Verdict verdict) throws IOException {
+    private void obey(RowKey key, PreviousVersionCheck.Verdict verdict) throws IOException {
         RowWrite correction = verdict.correction();
         Doubt.Mark needed = verdict.mark();
         if (correction != null && written.traced()) {

@@ -43,7 +43,7 @@ public final class TransactionAssembler implements Closeable {
 
     private final MigrationWatcher watcher;
     private final RelationDecoder decoder;
-    private final RowJudge judge;
+    private final PreviousVersionCheck judge;
     private final TableFamilies families;
     private final RowStore store;
     private final long until;
@@ -75,7 +75,7 @@ public final class TransactionAssembler implements Closeable {
             Source source, MigrationWatcher watcher, RowStore store, HashSecret secret, long slotLsn, long until) {
         this.watcher = watcher;
         this.decoder = new RelationDecoder(source, watcher, store, secret);
-        this.judge = new RowJudge(watcher, store, this::upcomingKeys);
+        this.judge = new PreviousVersionCheck(watcher, store, this::upcomingKeys);
         this.families = new TableFamilies(new AuthorTrigger(source));
         this.store = store;
         this.until = until;

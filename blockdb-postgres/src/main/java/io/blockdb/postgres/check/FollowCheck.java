@@ -30,7 +30,7 @@ import io.blockdb.postgres.source.SourceCatalog;
 import io.blockdb.postgres.source.SourceDefinition;
 import io.blockdb.postgres.source.SourceTable;
 import io.blockdb.postgres.sql.SqlSession;
-import io.blockdb.service.Moment;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.sql.SQLException;
@@ -58,7 +58,7 @@ public record FollowCheck(Source source, LedgerServer server, HashSecret secret,
     public CheckReport run(Set<TableName> named) throws IOException, SQLException {
         for (Interval patience = new Interval(PATIENCE); ; progress.pause(500)) {
             boolean last = patience.isDue();
-            Moment moment = LedgerTables.fixedMoment(server);
+            StoreSnapshot moment = LedgerTables.fixedMoment(server);
             Position position = position(moment);
             source.requireHistory(source.identity(), position.state().identity(), position.lsn());
             source.requireSlot(source.name().inSource(), Long.MAX_VALUE);
@@ -89,7 +89,7 @@ public record FollowCheck(Source source, LedgerServer server, HashSecret secret,
         return table.doubt() != null && table.doubt().halt().isEmpty();
     }
 
-    private LedgerOverlay overlay(Moment moment, Position position) throws IOException, SQLException {
+    private LedgerOverlay overlay(StoreSnapshot moment, Position position) throws IOException, SQLException {
         FollowState state = position.state();
         state.followed().forEach(name -> state.table(name).choice().requireSecret(secret, name));
         return new LedgerOverlay(
@@ -130,7 +130,7 @@ public record FollowCheck(Source source, LedgerServer server, HashSecret secret,
         return List.copyOf(found);
     }
 
-    private Position position(Moment moment) throws IOException {
+    private Position position(StoreSnapshot moment) throws IOException {
         Position position = Position.read(moment, source.name().position());
         if (position == null || position.lsn() == 0) {
             throw new UsageException(
@@ -145,7 +145,7 @@ public record FollowCheck(Source source, LedgerServer server, HashSecret secret,
             String slot = Source.temporarySlotName();
             replication.execute("SELECT pg_copy_logical_replication_slot('"
                     + source.name().inSource() + "', '" + slot + "', true)");
-            Moment moment = LedgerTables.fixedMoment(server);
+            StoreSnapshot moment = LedgerTables.fixedMoment(server);
             Position position = position(moment);
             long slotLsn = source.requireSlot(slot, position.lsn());
             LedgerOverlay overlay = overlay(moment, position);

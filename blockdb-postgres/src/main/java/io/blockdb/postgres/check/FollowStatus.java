@@ -21,8 +21,8 @@ import io.blockdb.postgres.rows.ChangeStream;
 import io.blockdb.postgres.rows.LogMessage;
 import io.blockdb.postgres.setup.SchemaTables;
 import io.blockdb.postgres.source.AuthorTrigger;
+import io.blockdb.postgres.source.ConnectorName;
 import io.blockdb.postgres.source.FollowException;
-import io.blockdb.postgres.source.FollowerName;
 import io.blockdb.postgres.source.Interval;
 import io.blockdb.postgres.source.Publication;
 import io.blockdb.postgres.source.Source;
@@ -30,7 +30,7 @@ import io.blockdb.postgres.source.SourceCatalog;
 import io.blockdb.postgres.sql.SqlSession;
 import io.blockdb.service.Entry;
 import io.blockdb.service.EntryDetail;
-import io.blockdb.service.Moment;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.text.CountFormat;
 import io.blockdb.text.Sizes;
 import io.blockdb.text.UsageException;
@@ -50,7 +50,7 @@ public final class FollowStatus implements Report {
     /** A follower that is further behind is not in order. The alert has the same limit. */
     private static final long LAG_SECONDS_MAX = 300;
 
-    private final FollowerName name;
+    private final ConnectorName name;
     private final Position position;
     private final FollowState state;
     private final long writtenMicros;
@@ -68,7 +68,7 @@ public final class FollowStatus implements Report {
 
     public FollowStatus(Source source, LedgerServer server) throws IOException, SQLException {
         name = source.name();
-        Moment moment = LedgerTables.fixedMoment(server);
+        StoreSnapshot moment = LedgerTables.fixedMoment(server);
         Position stored = Position.read(moment, name.position());
         Entry entry = moment.get(name.position(), Position.KEY.getBytes(UTF_8), EntryDetail.PLACE);
         if (stored == null || entry == null) {

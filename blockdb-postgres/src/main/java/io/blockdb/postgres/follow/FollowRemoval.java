@@ -208,6 +208,6 @@ public record FollowRemoval(Source source, LedgerServer server, HashSecret secre
         FollowSetup.requireLog(source, true, identity, position);
         writer.store(
                 FollowSetup.takeOver(source, writer, progress, position.state()).with(identity));
-        new Follower(server, Selection.of(secret), true, false, false, progress).drain(source, writer);
+        new Connector(server, Selection.of(secret), true, false, false, progress).drain(source, writer);
     }
 }

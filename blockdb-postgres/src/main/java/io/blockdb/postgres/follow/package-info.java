@@ -4,8 +4,8 @@
  * <p><b>The rule.</b> An entry under a user's name shows only what that transaction changed, or is marked. No entry shows a row
  * that never existed. The application does not wait for the follower, except that DDL may wait for one chunk.
  *
- * <p>{@code Follower} drives it, in one thread. Changes go from {@code ChangeStream} through {@code TransactionAssembler} and
- * {@code SourceTransaction} to {@code LedgerWriter}. {@code MigrationWatcher} notices migrations, {@code RowJudge} decides about
+ * <p>{@code Connector} drives it, in one thread. Changes go from {@code ChangeStream} through {@code TransactionAssembler} and
+ * {@code SourceTransaction} to {@code LedgerWriter}. {@code MigrationWatcher} notices migrations, {@code PreviousVersionCheck} decides about
  * marks, and {@code Comparisons} repairs and copies tables between transactions. The check runs the same classes over a
  * {@code LedgerOverlay} in memory.
  *

@@ -1,10 +1,10 @@
 package io.blockdb.postgres.history;
 
 import io.blockdb.service.Cut;
-import io.blockdb.service.Moment;
 import io.blockdb.service.NoSuchMomentException;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.service.Store;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.service.Task;
 import java.io.IOException;
 import java.util.List;
@@ -23,7 +23,7 @@ record Boundary(@Nullable Cut before, Cut after) {
 
     /** Once it holds, it must hold at all later moments. */
     interface Condition {
-        boolean holdsAt(Moment moment) throws IOException;
+        boolean holdsAt(StoreSnapshot moment) throws IOException;
     }
 
     /** The boundary at a block of a database without shards. */
@@ -44,7 +44,7 @@ record Boundary(@Nullable Cut before, Cut after) {
         long high = end.hasShards() ? endMicros + DECISION_MICROS : end.height(0);
         while (high - low > 1) {
             long middle = low + (high - low) / 2;
-            Moment moment = end.hasShards() ? atTime(store, middle) : read(store, new Cut(List.of(middle)));
+            StoreSnapshot moment = end.hasShards() ? atTime(store, middle) : read(store, new Cut(List.of(middle)));
             if (moment == null && middle > endMicros) {
                 high = middle; // in the future
             } else if (moment != null && condition.holdsAt(moment)) {
@@ -58,16 +58,16 @@ record Boundary(@Nullable Cut before, Cut after) {
         return found;
     }
 
-    static Moment now(Store store) throws IOException {
+    static StoreSnapshot now(Store store) throws IOException {
         return Task.await(store.read(ReadPoint.NOW));
     }
 
-    static Moment read(Store store, Cut cut) throws IOException {
+    static StoreSnapshot read(Store store, Cut cut) throws IOException {
         return Task.await(store.read(ReadPoint.NOW.cut(cut)));
     }
 
     /** Null before the first block, and in the future. */
-    private static @Nullable Moment atTime(Store store, long micros) throws IOException {
+    private static @Nullable StoreSnapshot atTime(Store store, long micros) throws IOException {
         try {
             return Task.await(store.read(ReadPoint.NOW.time(micros)));
         } catch (NoSuchMomentException outside) {

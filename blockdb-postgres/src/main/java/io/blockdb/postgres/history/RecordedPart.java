@@ -17,10 +17,10 @@ import io.blockdb.proof.MalformedException;
 import io.blockdb.service.Cut;
 import io.blockdb.service.Entry;
 import io.blockdb.service.EntryDetail;
-import io.blockdb.service.Moment;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.service.SearchResultPage;
 import io.blockdb.service.Store;
+import io.blockdb.service.StoreSnapshot;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -83,7 +83,7 @@ public final class RecordedPart {
     }
 
     /** The keys of the records of all transactions with an id, in the order of the log. PostgreSQL reuses ids. */
-    public static List<byte[]> keysOf(Moment moment, TableName transactions, long xid, Runnable goingOn)
+    public static List<byte[]> keysOf(StoreSnapshot moment, TableName transactions, long xid, Runnable goingOn)
             throws IOException {
         List<byte[]> keys = new ArrayList<>();
         Query query = Query.of(transactions).where("xid = " + xid).limit(1_000);
@@ -174,7 +174,7 @@ public final class RecordedPart {
     /** Reads one row at a time. */
     public void forEachRow(RowHandler handler) throws IOException {
         ResponseFields rows = ResponseFields.parse(json).object("rows");
-        Moment after = Boundary.read(store, boundary.after());
+        StoreSnapshot after = Boundary.read(store, boundary.after());
         for (String table : rows.asMap().keySet()) {
             for (String key : rows.items(table, String.class)) {
                 handler.accept(row(after, TableName.of(table), key));
@@ -182,7 +182,7 @@ public final class RecordedPart {
         }
     }
 
-    private Row row(Moment after, TableName table, String key) throws IOException {
+    private Row row(StoreSnapshot after, TableName table, String key) throws IOException {
         byte[] bytes = key.getBytes(UTF_8);
         Cut before = boundary.before();
         List<RecordChange> changes = after.diff(
@@ -204,11 +204,12 @@ public final class RecordedPart {
     }
 
     /** The block has further entries of the key. */
-    private Row fromHistory(Moment after, TableName table, String key) throws IOException {
+    private Row fromHistory(StoreSnapshot after, TableName table, String key) throws IOException {
         Revision earlier = null;
         Revision own = null;
         for (long from = 0; from >= 0; ) {
-            Moment.History page = after.history(table, key.getBytes(UTF_8), from, Integer.MAX_VALUE, HISTORY_BYTES);
+            StoreSnapshot.History page =
+                    after.history(table, key.getBytes(UTF_8), from, Integer.MAX_VALUE, HISTORY_BYTES);
             for (Entry each : page.revisions()) {
                 if (each.revision().sequence() < entry.revision().sequence()) {
                     earlier = own;

@@ -8,8 +8,8 @@ import io.blockdb.client.wire.ResponseFields;
 import io.blockdb.service.Cut;
 import io.blockdb.service.Entry;
 import io.blockdb.service.EntryDetail;
-import io.blockdb.service.Moment;
 import io.blockdb.service.Store;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -49,7 +49,7 @@ public record SourceTime(String follower, long micros) {
     /** Returns the ledger's moment for this time, and warns if its records may differ from the rows of that time. */
     public Cut resolve(Store store, Consumer<String> warnings) throws IOException {
         Cut now = Boundary.now(store).cut();
-        Moment present = Boundary.read(store, now);
+        StoreSnapshot present = Boundary.read(store, now);
         TableName table = TableName.of(name(present) + POSITION_SUFFIX);
         Reached newest = reached(present, table);
         if (newest.latest() <= micros) {
@@ -89,9 +89,9 @@ public record SourceTime(String follower, long micros) {
         }
     }
 
-    private String name(Moment present) throws IOException {
+    private String name(StoreSnapshot present) throws IOException {
         List<String> names = new ArrayList<>();
-        for (Moment.Table table : present.tables(false)) {
+        for (StoreSnapshot.Table table : present.tables(false)) {
             String name = table.info().name().toString();
             // The name of a followed table has a dot, and that of a follower has none.
             if (name.matches("\\w+" + POSITION_SUFFIX)
@@ -110,11 +110,11 @@ public record SourceTime(String follower, long micros) {
     }
 
     /** The position in a follower's table of positions, or null if it has none at that moment. */
-    static @Nullable Entry position(Moment moment, TableName table, EntryDetail detail) throws IOException {
+    static @Nullable Entry position(StoreSnapshot moment, TableName table, EntryDetail detail) throws IOException {
         return moment.get(table, POSITION_KEY.getBytes(UTF_8), detail);
     }
 
-    private static Reached reached(Moment moment, TableName table) throws IOException {
+    private static Reached reached(StoreSnapshot moment, TableName table) throws IOException {
         Entry entry = position(moment, table, EntryDetail.VALUE);
         byte[] value = entry == null ? null : entry.revision().value();
         if (value == null) {

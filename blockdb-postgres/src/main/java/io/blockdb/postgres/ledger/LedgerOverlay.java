@@ -12,7 +12,7 @@ import io.blockdb.postgres.records.RowKey;
 import io.blockdb.postgres.records.RowStore;
 import io.blockdb.postgres.records.RowWrite;
 import io.blockdb.postgres.records.StoredRow;
-import io.blockdb.service.Moment;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.text.Sizes;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -33,7 +33,7 @@ public final class LedgerOverlay implements RowStore {
     private static final long PAGES_WEIGHT_MAX = 8 << 20;
     private static final int BYTES_OF_OBJECTS = 64;
 
-    private final Moment moment;
+    private final StoreSnapshot moment;
     private final LedgerServer server;
     private final Map<RowKey, StoredRow> changed = new LinkedHashMap<>();
 
@@ -47,7 +47,7 @@ public final class LedgerOverlay implements RowStore {
     private long lastCommit;
 
     /** @param position the one of that moment */
-    public LedgerOverlay(LedgerServer server, Moment moment, Position position) {
+    public LedgerOverlay(LedgerServer server, StoreSnapshot moment, Position position) {
         this.server = server;
         this.moment = moment;
         this.position = position;

@@ -9,11 +9,11 @@ import io.blockdb.postgres.LedgerServer;
 import io.blockdb.postgres.records.FollowedTables;
 import io.blockdb.postgres.records.Position;
 import io.blockdb.postgres.records.RowStore;
+import io.blockdb.postgres.source.ConnectorName;
 import io.blockdb.postgres.source.FollowException;
-import io.blockdb.postgres.source.FollowerName;
 import io.blockdb.service.ErrorCode;
-import io.blockdb.service.Moment;
 import io.blockdb.service.SourceRecords;
+import io.blockdb.service.StoreSnapshot;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,11 +24,11 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /** Creates a follower's tables in BlockDB, and refuses those that it cannot use. */
-public record LedgerTables(LedgerServer server, FollowerName name) {
+public record LedgerTables(LedgerServer server, ConnectorName name) {
 
     /** A moment whose gets all see the same blocks. */
-    public static Moment fixedMoment(LedgerServer server) throws IOException {
-        Moment moment = server.now();
+    public static StoreSnapshot fixedMoment(LedgerServer server) throws IOException {
+        StoreSnapshot moment = server.now();
         moment.cut();
         return moment;
     }
@@ -81,9 +81,9 @@ public record LedgerTables(LedgerServer server, FollowerName name) {
         events.forEach((table, outbox) -> missing.put(table, outbox ? TablePolicy.WRITE_ONCE : TablePolicy.VERSIONED));
         missing.put(name.transactions(), TablePolicy.WRITE_ONCE);
         missing.put(name.position(), TablePolicy.VERSIONED);
-        Moment moment = server.now();
-        List<Moment.Table> existing = moment.tables(false);
-        for (Moment.Table table : existing) {
+        StoreSnapshot moment = server.now();
+        List<StoreSnapshot.Table> existing = moment.tables(false);
+        for (StoreSnapshot.Table table : existing) {
             TableName found = table.info().name();
             if (table.proved()) {
                 unproved.remove(found);
@@ -122,7 +122,7 @@ public record LedgerTables(LedgerServer server, FollowerName name) {
         }
     }
 
-    private boolean hasOnlyTableStates(Moment moment) throws IOException {
+    private boolean hasOnlyTableStates(StoreSnapshot moment) throws IOException {
         RowStore.Cursor records = RowStore.Cursor.of(moment, name.position(), KeyRange.all());
         RowStore.Row row = records.next();
         while (row != null
@@ -133,7 +133,7 @@ public record LedgerTables(LedgerServer server, FollowerName name) {
         return row == null;
     }
 
-    private static void requireUsable(Moment.Table table, TablePolicy policy) {
+    private static void requireUsable(StoreSnapshot.Table table, TablePolicy policy) {
         String subject = "BlockDB's table '" + table.info().name() + "'";
         if (table.info().policy() != policy) {
             throw FollowException.refusal(
@@ -148,7 +148,8 @@ public record LedgerTables(LedgerServer server, FollowerName name) {
         }
     }
 
-    private void requireUnused(Moment moment, TableName table, List<Moment.Table> existing) throws IOException {
+    private void requireUnused(StoreSnapshot moment, TableName table, List<StoreSnapshot.Table> existing)
+            throws IOException {
         FollowedTables ofOthers = new FollowedTables(
                 moment,
                 existing.stream().map(other -> other.info().name()).filter(other -> !other.equals(name.position())));

@@ -22,12 +22,12 @@ import io.blockdb.postgres.records.RowKey;
 import io.blockdb.postgres.records.RowStore;
 import io.blockdb.postgres.records.RowWrite;
 import io.blockdb.postgres.records.StoredRow;
-import io.blockdb.postgres.source.FollowerName;
+import io.blockdb.postgres.source.ConnectorName;
 import io.blockdb.postgres.source.Source;
 import io.blockdb.service.Entry;
 import io.blockdb.service.EntryDetail;
 import io.blockdb.service.ErrorCode;
-import io.blockdb.service.Moment;
+import io.blockdb.service.StoreSnapshot;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -65,7 +65,7 @@ public final class LedgerWriter implements RowStore {
     private static final int STATES_WEIGHT_MAX = 2 << 20;
 
     private final LedgerServer server;
-    private final FollowerName name;
+    private final ConnectorName name;
     private final FollowProgress progress;
     private final RowKey positionKey;
     private final boolean sharded;
@@ -104,12 +104,12 @@ public final class LedgerWriter implements RowStore {
         }
     }
 
-    public LedgerWriter(LedgerServer server, FollowerName name, FollowProgress progress) throws IOException {
+    public LedgerWriter(LedgerServer server, ConnectorName name, FollowProgress progress) throws IOException {
         this.server = server;
         this.name = name;
         this.progress = progress;
         positionKey = new RowKey(name.position(), Position.KEY);
-        Moment moment = LedgerTables.fixedMoment(server);
+        StoreSnapshot moment = LedgerTables.fixedMoment(server);
         sharded = moment.cut().hasShards();
         queue = new BatchQueue(sharded);
         sequence = StoredRow.read(moment, positionKey).sequence();

@@ -13,10 +13,10 @@ import io.blockdb.postgres.records.Position;
 import io.blockdb.postgres.records.RowKey;
 import io.blockdb.postgres.records.RowStore;
 import io.blockdb.postgres.records.TableState;
-import io.blockdb.postgres.source.FollowerName;
+import io.blockdb.postgres.source.ConnectorName;
 import io.blockdb.service.Bookkeeping;
-import io.blockdb.service.Moment;
 import io.blockdb.service.SourceRecords;
+import io.blockdb.service.StoreSnapshot;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class OwnRecords {
 
-    private final FollowerName name;
+    private final ConnectorName name;
     private final Map<String, byte @Nullable []> stored = new HashMap<>();
 
     /** The values of the request that is being built. */
@@ -50,7 +50,7 @@ final class OwnRecords {
     /** Whether the stored states may be of an older release, which keeps no breaks. */
     private boolean lacksBreaks;
 
-    OwnRecords(FollowerName name, Moment moment) throws IOException {
+    OwnRecords(ConnectorName name, StoreSnapshot moment) throws IOException {
         this.name = name;
         RowStore.Cursor cursor = RowStore.Cursor.of(moment, name.position(), KeyRange.all());
         for (RowStore.Row row = cursor.next(); row != null; row = cursor.next()) {

@@ -14,11 +14,11 @@ import io.blockdb.postgres.records.TableState;
 import io.blockdb.postgres.source.Source;
 import io.blockdb.service.Entry;
 import io.blockdb.service.EntryDetail;
-import io.blockdb.service.Moment;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.service.Recording.Kind;
 import io.blockdb.service.Recording.Span;
 import io.blockdb.service.SourceRecords;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.service.Task;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -111,7 +111,7 @@ record TableBreaks(List<Span> all) {
         byte[] key = (Position.TABLE_PREFIX + table).getBytes(UTF_8);
         TableState before = null;
         for (long next = 0; next >= 0; ) {
-            Moment.History page = server.now().history(positions, key, next, Integer.MAX_VALUE, Part.WEIGHT_MAX);
+            StoreSnapshot.History page = server.now().history(positions, key, next, Integer.MAX_VALUE, Part.WEIGHT_MAX);
             for (Entry entry : page.revisions()) {
                 TableState state = stateIn(entry);
                 long time = entry.requirePlace().timestamp();
@@ -146,7 +146,7 @@ record TableBreaks(List<Span> all) {
      */
     static long reachedAt(LedgerServer server, TableName positions, long lsn) throws IOException {
         byte[] key = Position.KEY.getBytes(UTF_8);
-        Moment now = server.now();
+        StoreSnapshot now = server.now();
         long before = now.history(positions, key, 0, 1, Part.WEIGHT_MAX)
                 .revisions()
                 .get(0)
@@ -170,7 +170,7 @@ record TableBreaks(List<Span> all) {
 
     /** It has no fields if there was no position then. */
     private static ResponseFields positionAt(LedgerServer server, TableName positions, long time) throws IOException {
-        Moment then = Task.await(server.store().read(ReadPoint.NOW.time(time)));
+        StoreSnapshot then = Task.await(server.store().read(ReadPoint.NOW.time(time)));
         byte[] position =
                 StoredRow.read(then, new RowKey(positions, Position.KEY)).value();
         return ResponseFields.parse(position == null ? "{}".getBytes(UTF_8) : position);

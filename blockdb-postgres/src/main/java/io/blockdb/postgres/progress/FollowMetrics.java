@@ -6,7 +6,7 @@ import io.blockdb.base.TableName;
 import io.blockdb.io.AtomicOutputFile;
 import io.blockdb.postgres.records.FollowState;
 import io.blockdb.postgres.records.Position;
-import io.blockdb.postgres.source.FollowerName;
+import io.blockdb.postgres.source.ConnectorName;
 import io.blockdb.postgres.source.Interval;
 import io.blockdb.postgres.source.Source;
 import io.blockdb.text.UsageException;
@@ -31,7 +31,7 @@ final class FollowMetrics {
     private final Interval period = new Interval(PERIOD);
 
     /** Null until PostgreSQL has answered once. */
-    private @Nullable FollowerName name;
+    private @Nullable ConnectorName name;
 
     private Source.@Nullable Slot slot;
     private long contactMillis;
@@ -62,7 +62,7 @@ final class FollowMetrics {
     }
 
     /** PostgreSQL has answered. */
-    void sawSource(FollowerName follower, long end, Source.@Nullable Slot found) {
+    void sawSource(ConnectorName follower, long end, Source.@Nullable Slot found) {
         name = follower;
         slot = found;
         endOfLog = end;
@@ -156,9 +156,9 @@ final class FollowMetrics {
         AtomicOutputFile.write(file, lines.text().toString().getBytes(UTF_8));
     }
 
-    private record Lines(FollowerName follower, StringBuilder text) {
+    private record Lines(ConnectorName follower, StringBuilder text) {
 
-        Lines(FollowerName follower) {
+        Lines(ConnectorName follower) {
             this(follower, new StringBuilder());
         }
 

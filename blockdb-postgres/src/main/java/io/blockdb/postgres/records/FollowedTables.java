@@ -6,8 +6,8 @@ import io.blockdb.base.TableName;
 import io.blockdb.client.rows.JsonText;
 import io.blockdb.client.wire.ResponseFields;
 import io.blockdb.db.KeyRange;
-import io.blockdb.postgres.source.FollowerName;
-import io.blockdb.service.Moment;
+import io.blockdb.postgres.source.ConnectorName;
+import io.blockdb.service.StoreSnapshot;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.List;
@@ -19,18 +19,18 @@ import java.util.stream.Stream;
 /** Tells which tables of BlockDB a follower writes or has written. It needs no connection to PostgreSQL. */
 public final class FollowedTables {
 
-    private final Moment moment;
+    private final StoreSnapshot moment;
     private final List<TableName> positions;
 
     /** @param tables those among which it looks for the followers' tables of positions */
-    public FollowedTables(Moment moment, Stream<TableName> tables) {
+    public FollowedTables(StoreSnapshot moment, Stream<TableName> tables) {
         this.moment = moment;
-        this.positions = tables.filter(table -> table.toString().endsWith(FollowerName.POSITION_SUFFIX))
+        this.positions = tables.filter(table -> table.toString().endsWith(ConnectorName.POSITION_SUFFIX))
                 .toList();
     }
 
     /** The tables of all followers whose position the caller may read. */
-    public static Set<TableName> all(Moment moment) throws IOException {
+    public static Set<TableName> all(StoreSnapshot moment) throws IOException {
         List<TableName> tables =
                 moment.tables(false).stream().map(table -> table.info().name()).toList();
         FollowedTables followed = new FollowedTables(moment, tables.stream());
@@ -44,16 +44,16 @@ public final class FollowedTables {
     }
 
     /** The records that a table keeps in a new database without records, by key. Only a follower's choices of columns stay. */
-    public static Map<String, byte[]> recordsToKeep(Moment moment, TableName table) throws IOException {
+    public static Map<String, byte[]> recordsToKeep(StoreSnapshot moment, TableName table) throws IOException {
         Map<String, byte[]> records = new TreeMap<>();
-        if (table.toString().endsWith(FollowerName.POSITION_SUFFIX)) {
+        if (table.toString().endsWith(ConnectorName.POSITION_SUFFIX)) {
             choices(moment, table).forEach((name, state) -> records.put(Position.TABLE_PREFIX + name, state.toJson()));
         }
         return records;
     }
 
     /** The choices of columns in a table of positions, as the states of tables that were never followed. */
-    public static Map<TableName, TableState> choices(Moment moment, TableName positions) throws IOException {
+    public static Map<TableName, TableState> choices(StoreSnapshot moment, TableName positions) throws IOException {
         Map<TableName, TableState> choices = new TreeMap<>();
         RowStore.Cursor records =
                 RowStore.Cursor.of(moment, positions, KeyRange.prefix(Position.TABLE_PREFIX.getBytes(UTF_8)));

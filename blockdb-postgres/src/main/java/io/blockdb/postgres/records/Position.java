@@ -9,8 +9,8 @@ import io.blockdb.db.KeyRange;
 import io.blockdb.postgres.rows.LogMessage;
 import io.blockdb.postgres.source.FollowException;
 import io.blockdb.postgres.source.Source;
-import io.blockdb.service.Moment;
 import io.blockdb.service.SourceRecords;
+import io.blockdb.service.StoreSnapshot;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -106,7 +106,7 @@ public record Position(
     }
 
     /** Returns null if the table has no position. */
-    public static @Nullable Position read(Moment moment, TableName table) throws IOException {
+    public static @Nullable Position read(StoreSnapshot moment, TableName table) throws IOException {
         byte[] position = StoredRow.read(moment, new RowKey(table, KEY)).value();
         byte[] state = StoredRow.read(moment, new RowKey(table, STATE_KEY)).value();
         if (position == null && state == null) {

@@ -3,9 +3,9 @@ package io.blockdb.postgres.records;
 import io.blockdb.base.TableName;
 import io.blockdb.db.KeyRange;
 import io.blockdb.service.EntryDetail;
-import io.blockdb.service.Moment;
 import io.blockdb.service.ScanCursor;
 import io.blockdb.service.StoreScan;
+import io.blockdb.service.StoreSnapshot;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -75,7 +75,7 @@ public interface RowStore {
         Row next() throws IOException;
 
         /** A scan of a server, which holds nothing open. */
-        static Cursor of(Moment moment, TableName table, KeyRange range) throws IOException {
+        static Cursor of(StoreSnapshot moment, TableName table, KeyRange range) throws IOException {
             ScanCursor entries = moment.scan(StoreScan.of(table, range, EntryDetail.VALUE));
             return () -> entries.next()
                     ? new Row(

@@ -11,8 +11,8 @@ import io.blockdb.postgres.LedgerServer;
 import io.blockdb.service.Cut;
 import io.blockdb.service.Entry;
 import io.blockdb.service.EntryDetail;
-import io.blockdb.service.Moment;
 import io.blockdb.service.ReadPoint;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.service.Task;
 import java.io.IOException;
 import java.util.Arrays;
@@ -63,7 +63,7 @@ public record StoredRow(long sequence, boolean erased, byte @Nullable [] value) 
                 : of(revision.sequence(), revision.value());
     }
 
-    public static StoredRow read(Moment moment, RowKey key) throws IOException {
+    public static StoredRow read(StoreSnapshot moment, RowKey key) throws IOException {
         Entry entry = moment.get(key.table(), key.bytes(), EntryDetail.VALUE);
         return entry == null ? ABSENT : of(entry.revision());
     }
@@ -112,7 +112,7 @@ public record StoredRow(long sequence, boolean erased, byte @Nullable [] value) 
                 server.execute(BulkCalls.lookup(table, page, at)).orElse(null);
         if (found == null) {
             // An older server reads one key at a time.
-            Moment moment = Task.await(server.store().read(at == null ? ReadPoint.NOW : ReadPoint.NOW.cut(at)));
+            StoreSnapshot moment = Task.await(server.store().read(at == null ? ReadPoint.NOW : ReadPoint.NOW.cut(at)));
             visitor.visit(keys.get(0), read(moment, keys.get(0)));
             return 1;
         }

@@ -1,7 +1,7 @@
 package io.blockdb.postgres.rows;
 
 import io.blockdb.postgres.authors.Spool;
-import io.blockdb.postgres.source.FollowerName;
+import io.blockdb.postgres.source.ConnectorName;
 import io.blockdb.postgres.source.Interval;
 import io.blockdb.postgres.source.Source;
 import io.blockdb.postgres.sql.SqlSession;
@@ -76,7 +76,7 @@ public final class ChangeStream implements AutoCloseable {
     private record Queued(LogMessage message, int bytes) {}
 
     /** Begins where the slot was last confirmed. */
-    public ChangeStream(SqlSession replication, String slot, FollowerName name) throws SQLException {
+    public ChangeStream(SqlSession replication, String slot, ConnectorName name) throws SQLException {
         this.replication = replication;
         stream = replication
                 .driver()

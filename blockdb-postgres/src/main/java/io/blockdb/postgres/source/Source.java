@@ -34,7 +34,7 @@ public final class Source implements AutoCloseable {
 
     private final PostgresUrl url;
     private final SqlSession sql;
-    private final FollowerName name;
+    private final ConnectorName name;
     private final int version;
     private final int moneyScale;
 
@@ -59,7 +59,7 @@ public final class Source implements AutoCloseable {
             @Nullable Long safe) {}
 
     /** @param chosen null for the name of the database */
-    public Source(PostgresUrl url, @Nullable FollowerName chosen) throws SQLException {
+    public Source(PostgresUrl url, @Nullable ConnectorName chosen) throws SQLException {
         this.url = url.withDeadline().primary();
         sql = SqlSession.exclusive(this.url);
         try {
@@ -72,7 +72,7 @@ public final class Source implements AutoCloseable {
                 throw new SQLException("expected a primary, found a standby", CONNECTION_FAILURE);
             }
             moneyScale = Integer.parseInt(sql.value("SELECT scale(0::money::numeric)"));
-            name = chosen != null ? chosen : FollowerName.ofDatabase(sql.value("SELECT current_database()"));
+            name = chosen != null ? chosen : ConnectorName.ofDatabase(sql.value("SELECT current_database()"));
             prepare(sql);
         } catch (SQLException | RuntimeException e) {
             sql.close();
@@ -84,7 +84,7 @@ public final class Source implements AutoCloseable {
         return sql;
     }
 
-    public FollowerName name() {
+    public ConnectorName name() {
         return name;
     }
 

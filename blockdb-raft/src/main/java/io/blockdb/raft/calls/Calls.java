@@ -54,7 +54,7 @@ public final class Calls {
     private final Executor workers;
     private final Map<String, Endpoint> served = new ConcurrentHashMap<>();
 
-    /** The former name of an interface. Members of older releases call it by that name. */
+    /** The name of an interface or method on the wire, if it differs from the Java name. It never changes. */
     @Retention(RetentionPolicy.RUNTIME)
     public @interface ReleasedAs {
         String value();
@@ -85,8 +85,14 @@ public final class Calls {
     private static String name(Method method, int shard) {
         Class<?> type = method.getDeclaringClass();
         ReleasedAs released = type.getAnnotation(ReleasedAs.class);
-        return (released == null ? type.getSimpleName() : released.value()) + "." + method.getName() + " of shard "
+        return (released == null ? type.getSimpleName() : released.value()) + "." + wireName(method) + " of shard "
                 + shard;
+    }
+
+    /** Returns the name by which members call a method: its {@link ReleasedAs} value, or else its Java name. */
+    public static String wireName(Method method) {
+        ReleasedAs released = method.getAnnotation(ReleasedAs.class);
+        return released == null ? method.getName() : released.value();
     }
 
     /**

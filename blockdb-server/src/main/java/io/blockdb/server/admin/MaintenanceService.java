@@ -29,9 +29,9 @@ import io.blockdb.service.ErrorCode;
 import io.blockdb.service.KeyChange;
 import io.blockdb.service.LocalStore;
 import io.blockdb.service.Maintenance;
-import io.blockdb.service.Moment;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.service.StoreException;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.service.Task;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -150,7 +150,8 @@ public final class MaintenanceService {
             }
             warnings.addAll(copies.warnings());
             warnings.removeAll(continuous.warningsWithoutServer());
-            Moment now = Task.await(new LocalStore(ledger).read(ReadPoint.NOW.consistency(Consistency.EVENTUAL, 0)));
+            StoreSnapshot now =
+                    Task.await(new LocalStore(ledger).read(ReadPoint.NOW.consistency(Consistency.EVENTUAL, 0)));
             Entry oldest = now.history(table, key, from, 1, 0).revisions().get(0);
             warnings.addAll(remaining.warnings(target.shard(), oldest.requirePlace()));
             return new ErasureCopies(copies.quarantined(), copies.backups(), warnings);

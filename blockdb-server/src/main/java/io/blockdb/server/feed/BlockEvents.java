@@ -73,16 +73,16 @@ final class BlockEvents {
     }
 
     /** The event of the selected entry. */
-    SharedEvent event(FeedRights.EntryVisibility extent, Watcher watcher) throws IOException {
+    SharedEvent event(FeedPermissions.EntryVisibility extent, Watcher watcher) throws IOException {
         EventFormat form = watcher.form();
         boolean batchEnd = endsBatchFor(watcher);
-        boolean withValue = extent == FeedRights.EntryVisibility.WITH_VALUE;
+        boolean withValue = extent == FeedPermissions.EntryVisibility.WITH_VALUE;
         SharedEvent event = forms.find(form, withValue, batchEnd);
         return event != null ? event : forms.add(form, withValue, batchEnd, encode(form, withValue, batchEnd));
     }
 
     /** As {@link #event}, for callers that cannot throw checked exceptions. */
-    SharedEvent eventOrFail(FeedRights.EntryVisibility extent, Watcher watcher) {
+    SharedEvent eventOrFail(FeedPermissions.EntryVisibility extent, Watcher watcher) {
         try {
             return event(extent, watcher);
         } catch (IOException e) {

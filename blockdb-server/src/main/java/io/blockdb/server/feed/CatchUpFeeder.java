@@ -217,8 +217,8 @@ final class CatchUpFeeder {
      */
     private boolean deliver(Watcher watcher, BlockEvents events, int entry) throws IOException {
         EntryLeaf leaf = events.moveTo(entry);
-        FeedRights.EntryVisibility extent = watcher.admit(leaf.table());
-        if (extent == FeedRights.EntryVisibility.NOTHING) {
+        FeedPermissions.EntryVisibility extent = watcher.admit(leaf.table());
+        if (extent == FeedPermissions.EntryVisibility.NOTHING) {
             return true;
         }
         SharedEvent event = events.event(extent, watcher);

@@ -302,8 +302,8 @@ final class FeedDispatcher implements Runnable {
         if (!watcher.isLive() || sequence < watcher.next()) {
             return;
         }
-        FeedRights.EntryVisibility extent = watcher.admit(table);
-        if (extent == FeedRights.EntryVisibility.NOTHING) {
+        FeedPermissions.EntryVisibility extent = watcher.admit(table);
+        if (extent == FeedPermissions.EntryVisibility.NOTHING) {
             return;
         }
         SharedEvent event = blockEvents.eventOrFail(extent, watcher);

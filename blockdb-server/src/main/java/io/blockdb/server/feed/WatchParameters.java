@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record WatchParameters(
         WatchFilter selection,
-        FeedRights rights,
+        FeedPermissions rights,
         EventFormat form,
         long from,
         @Nullable String lastEventId,
@@ -30,7 +30,7 @@ public record WatchParameters(
 
     /** A watch of every ledger. */
     public WatchParameters(
-            WatchFilter selection, FeedRights rights, EventFormat form, long from, @Nullable String lastEventId) {
+            WatchFilter selection, FeedPermissions rights, EventFormat form, long from, @Nullable String lastEventId) {
         this(selection, rights, form, from, lastEventId, ALL_SHARDS);
     }
 

@@ -145,11 +145,11 @@ final class WatchProgress {
         WatchCursor cursor = lanes.get(event.shard - lanes.get(0).shard);
         FeedPosition before = cursor.position;
         cursor.advance(event.entry.after());
-        FeedRights.EntryVisibility extent = watcher.admit(event.entry.table());
-        if (event.entry.sequence() < before.next() || extent == FeedRights.EntryVisibility.NOTHING) {
+        FeedPermissions.EntryVisibility extent = watcher.admit(event.entry.table());
+        if (event.entry.sequence() < before.next() || extent == FeedPermissions.EntryVisibility.NOTHING) {
             return true;
         }
-        SharedEvent data = event.data(cursor.ledger, extent == FeedRights.EntryVisibility.WITH_VALUE, watcher);
+        SharedEvent data = event.data(cursor.ledger, extent == FeedPermissions.EntryVisibility.WITH_VALUE, watcher);
         if (!watcher.offer(new SharedEvent(watcher.form().beginning(id(), data.length())), data)) {
             cursor.position = before;
             return false;

@@ -167,14 +167,15 @@ final class Watcher implements EventSink.WriteCallback {
         failures = 0;
     }
 
-    FeedRights rights() {
+    FeedPermissions rights() {
         return request.rights();
     }
 
     /** What it gets of an entry that it has selected. Call this only to deliver the entry. */
-    FeedRights.EntryVisibility admit(TableName table) {
-        FeedRights.EntryVisibility extent = rights().of(table);
-        if (extent == FeedRights.EntryVisibility.NOTHING && !selection().named().isEmpty()) {
+    FeedPermissions.EntryVisibility admit(TableName table) {
+        FeedPermissions.EntryVisibility extent = rights().of(table);
+        if (extent == FeedPermissions.EntryVisibility.NOTHING
+                && !selection().named().isEmpty()) {
             denied = true;
         }
         return extent;
@@ -186,7 +187,7 @@ final class Watcher implements EventSink.WriteCallback {
     }
 
     boolean maySee(TableName table) {
-        return rights().of(table) != FeedRights.EntryVisibility.NOTHING;
+        return rights().of(table) != FeedPermissions.EntryVisibility.NOTHING;
     }
 
     /** Sends its position to a watcher of a list of tables, so that it knows that it has caught up. */

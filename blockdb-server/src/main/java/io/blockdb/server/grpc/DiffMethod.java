@@ -7,9 +7,9 @@ import io.blockdb.db.RecordChange;
 import io.blockdb.server.net.RequestLimits;
 import io.blockdb.server.security.GuardedStore;
 import io.blockdb.service.DiffResult;
-import io.blockdb.service.Moment;
 import io.blockdb.service.ReadNotes;
 import io.blockdb.service.ReadPoint;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.service.Task;
 import io.blockdb.v1.ChangeEvent;
 import io.blockdb.v1.ChangeKind;
@@ -84,7 +84,7 @@ record DiffMethod(RequestLimits requests) {
 
         /** Sends the next message, and completes with whether another one follows. */
         CompletableFuture<Boolean> next() {
-            CompletableFuture<Moment> moment = store.read(to);
+            CompletableFuture<StoreSnapshot> moment = store.read(to);
             return Task.after(moment, call.workers(), () -> {
                 Runnable endTurn = requests.awaitTurn();
                 try {
@@ -95,7 +95,7 @@ record DiffMethod(RequestLimits requests) {
             });
         }
 
-        private DiffResponse page(Moment moment) throws IOException {
+        private DiffResponse page(StoreSnapshot moment) throws IOException {
             DiffResult result = moment.diff(from, query.limit((int) Math.min(left, query.limit())));
             ReadNotes readNotes =
                     query.position() == null ? store.notes().ofChanges(query.table(), from, to) : ReadNotes.NONE;

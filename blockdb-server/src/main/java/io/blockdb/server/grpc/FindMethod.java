@@ -10,10 +10,10 @@ import io.blockdb.server.security.GuardedStore;
 import io.blockdb.service.Deadline;
 import io.blockdb.service.Entry;
 import io.blockdb.service.EntryDetail;
-import io.blockdb.service.Moment;
 import io.blockdb.service.ReadNotes;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.service.SearchResultPage;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.v1.CurrencyField;
 import io.blockdb.v1.FindRequest;
 import io.blockdb.v1.FindResponse;
@@ -62,7 +62,7 @@ record FindMethod(GrpcArguments asked, Duration timeout, RequestLimits requests)
         GuardedStore store = GrpcArguments.store(call, query.table());
         Search search = new Search(this, call, query, request);
         ReadPoint at = GrpcArguments.at(call, store, request.getOptions(), false);
-        CompletableFuture<Moment> moment = store.read(at);
+        CompletableFuture<StoreSnapshot> moment = store.read(at);
         return moment.thenCompose(fixed -> ReadMethods.notes(call, store, query.table(), at, KeyRange.all()))
                 .thenCompose(notes -> {
                     search.unsent = notes;
@@ -121,7 +121,7 @@ record FindMethod(GrpcArguments asked, Duration timeout, RequestLimits requests)
         }
 
         /** Sends the next message, and completes with whether another one follows. */
-        CompletableFuture<Boolean> next(Moment moment) throws IOException {
+        CompletableFuture<Boolean> next(StoreSnapshot moment) throws IOException {
             FindResponse.Builder answer =
                     FindResponse.newBuilder().addAllBreaks(unsent.breaks()).addAllWarnings(unsent.expiry());
             unsent = ReadNotes.NONE;
@@ -172,7 +172,7 @@ record FindMethod(GrpcArguments asked, Duration timeout, RequestLimits requests)
                             .sum();
         }
 
-        private void search(Moment moment, FindResponse.Builder answer) throws IOException {
+        private void search(StoreSnapshot moment, FindResponse.Builder answer) throws IOException {
             Query page = query.limit((int) Math.min(left, method.asked.config().get(LimitSettings.PAGE_ENTRIES)))
                     .after(position);
             Deadline deadline = new Deadline(method.timeout);

@@ -4,10 +4,10 @@ import io.blockdb.base.TableName;
 import io.blockdb.db.KeyRange;
 import io.blockdb.server.security.GuardedStore;
 import io.blockdb.service.EntryDetail;
-import io.blockdb.service.Moment;
 import io.blockdb.service.ReadNotes;
 import io.blockdb.service.ScanCursor;
 import io.blockdb.service.StoreScan;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.v1.ScanRequest;
 import io.blockdb.v1.ScanResponse;
 import java.io.IOException;
@@ -42,7 +42,7 @@ final class GrpcScanCursor {
     }
 
     /** Sends the next message, and completes with whether another one follows. The first one has the notes. */
-    CompletableFuture<Boolean> next(Moment moment, ReadNotes notes) throws IOException {
+    CompletableFuture<Boolean> next(StoreSnapshot moment, ReadNotes notes) throws IOException {
         store.check(table, false);
         ScanResponse.Builder answer = ScanResponse.newBuilder();
         if (!begun) {

@@ -9,9 +9,9 @@ import io.blockdb.server.security.GuardedStore;
 import io.blockdb.service.Consistency;
 import io.blockdb.service.Entry;
 import io.blockdb.service.EntryDetail;
-import io.blockdb.service.Moment;
 import io.blockdb.service.ReadNotes;
 import io.blockdb.service.ReadPoint;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.service.Task;
 import io.blockdb.v1.GetRequest;
 import io.blockdb.v1.GetResponse;
@@ -41,7 +41,7 @@ record ReadMethods(GrpcArguments asked, ProofMethods proofs) {
         byte[] key = asked.key(request.getKey());
         GuardedStore store = GrpcArguments.store(call, table);
         ReadPoint at = GrpcArguments.at(call, store, request.getOptions(), true).only(table, key);
-        CompletableFuture<Moment> moment = store.read(at);
+        CompletableFuture<StoreSnapshot> moment = store.read(at);
         return Task.after(moment, call.workers(), () -> {
             Entry entry = moment.join().get(table, key, EntryDetail.AUTHOR);
             Task<GetResponse> answer =
@@ -94,13 +94,13 @@ record ReadMethods(GrpcArguments asked, ProofMethods proofs) {
         long first = GrpcArguments.number("from_sequence", request.getFromSequence(), 0, Long.MAX_VALUE);
         AtomicLong next = new AtomicLong(first);
         ReadPoint at = GrpcArguments.at(call, store, request.getOptions(), true).only(table, key);
-        CompletableFuture<Moment> moment = store.read(at);
+        CompletableFuture<StoreSnapshot> moment = store.read(at);
         // After that read, this member is as current as was asked.
         Task<ReadNotes> search = () -> store.notes().ofChanges(table, null, at.consistency(Consistency.EVENTUAL, 0));
         return moment.thenCompose(fixed -> Task.later(call.threads(), search))
                 .thenCompose(notes -> call.repeat(() -> {
                     store.check(table, false);
-                    Moment.History page = moment.join()
+                    StoreSnapshot.History page = moment.join()
                             .history(
                                     table,
                                     key,

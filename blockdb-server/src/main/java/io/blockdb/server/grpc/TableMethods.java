@@ -10,7 +10,7 @@ import io.blockdb.db.TablePolicy;
 import io.blockdb.db.TableRules;
 import io.blockdb.db.results.TableCreation;
 import io.blockdb.server.security.GuardedStore;
-import io.blockdb.service.Moment;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.service.TableDefinitions;
 import io.blockdb.service.Task;
 import io.blockdb.service.WriteResult;
@@ -83,13 +83,13 @@ final class TableMethods {
     private static CompletableFuture<ListTablesResponse> list(GrpcCall call, ListTablesRequest request)
             throws IOException {
         GuardedStore store = call.guard().store();
-        CompletableFuture<Moment> moment = store.read(
+        CompletableFuture<StoreSnapshot> moment = store.read(
                 GrpcArguments.at(call, store, request.getOptions(), false).onlyDefinitions());
         return Task.after(moment, call.workers(), () -> {
             TableRules rules = moment.join().rules();
             ListTablesResponse.Builder answer =
                     ListTablesResponse.newBuilder().setImplicitTablesOff(!rules.implicitTables());
-            for (Moment.Table table : moment.join().tables(request.getSizes())) {
+            for (StoreSnapshot.Table table : moment.join().tables(request.getSizes())) {
                 Table.Builder shown = Table.newBuilder()
                         .setName(table.info().name().toString())
                         .setPolicy(
@@ -172,7 +172,7 @@ final class TableMethods {
     private static CompletableFuture<ListHoldsResponse> holds(GrpcCall call, ListHoldsRequest request)
             throws IOException {
         GuardedStore store = call.guard().store();
-        CompletableFuture<Moment> moment = store.read(
+        CompletableFuture<StoreSnapshot> moment = store.read(
                 GrpcArguments.at(call, store, request.getOptions(), false).onlyDefinitions());
         return Task.after(moment, call.workers(), () -> {
             ListHoldsResponse.Builder answer = ListHoldsResponse.newBuilder();

@@ -6,7 +6,7 @@ import io.blockdb.server.feed.EventFormat;
 import io.blockdb.server.feed.EventSink;
 import io.blockdb.server.feed.Feed;
 import io.blockdb.server.feed.FeedEntry;
-import io.blockdb.server.feed.FeedRights;
+import io.blockdb.server.feed.FeedPermissions;
 import io.blockdb.server.feed.WatchFilter;
 import io.blockdb.server.feed.WatchRefusedException;
 import io.blockdb.server.net.ChunkedBytes;
@@ -36,7 +36,7 @@ record WatchMethod(GrpcArguments asked, Feed feed) {
         WatchFilter selection = selection(request);
         io.blockdb.server.feed.WatchParameters wanted = new io.blockdb.server.feed.WatchParameters(
                 selection,
-                FeedRights.of(call.guard(), selection, request.getValues()),
+                FeedPermissions.of(call.guard(), selection, request.getValues()),
                 GrpcEventFormat.FORM,
                 request.hasFromSequence()
                         ? GrpcArguments.number("from_sequence", request.getFromSequence(), 0, Long.MAX_VALUE)

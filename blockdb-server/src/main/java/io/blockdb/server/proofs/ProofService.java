@@ -21,11 +21,11 @@ import io.blockdb.server.security.Caller;
 import io.blockdb.service.Consistency;
 import io.blockdb.service.Cut;
 import io.blockdb.service.ErrorCode;
-import io.blockdb.service.Moment;
 import io.blockdb.service.NotServedException;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.service.ReceiptRights;
 import io.blockdb.service.StoreException;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.service.Task;
 import java.io.IOException;
 import java.time.Duration;
@@ -235,7 +235,8 @@ public final class ProofService {
      *
      * @param at what has led to the moment
      */
-    public MomentProof moment(LedgerTarget target, TableName table, Moment moment, ReadPoint at, boolean cosigned)
+    public MomentProof moment(
+            LedgerTarget target, TableName table, StoreSnapshot moment, ReadPoint at, boolean cosigned)
             throws IOException {
         Caller caller = Task.await(target.guard().current(Consistency.LINEARIZABLE, 0));
         boolean unused = seesValue(caller, table);

@@ -9,10 +9,10 @@ import io.blockdb.server.security.ForbiddenException;
 import io.blockdb.server.security.GuardedStore;
 import io.blockdb.service.Consistency;
 import io.blockdb.service.EntryDetail;
-import io.blockdb.service.Moment;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.service.ScanCursor;
 import io.blockdb.service.StoreScan;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.service.Task;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -116,11 +116,11 @@ record InfoCommand(String version, int port, int connectionsMax, IntSupplier con
         StringBuilder text = new StringBuilder();
         try {
             GuardedStore store = session.client().store();
-            Moment moment = Task.await(store.read(ReadPoint.NOW.consistency(Consistency.EVENTUAL, 0)));
+            StoreSnapshot moment = Task.await(store.read(ReadPoint.NOW.consistency(Consistency.EVENTUAL, 0)));
             long nowMicros = session.services().node().clock().millis() * 1_000;
-            List<Moment.Table> tables = moment.tables(true);
+            List<StoreSnapshot.Table> tables = moment.tables(true);
             for (int number = 0; number < RedisTables.COUNT; number++) {
-                for (Moment.Table table : tables) {
+                for (StoreSnapshot.Table table : tables) {
                     TableSize size = table.size();
                     if (size != null && table.info().name().equals(RedisTables.of(number))) {
                         text.append(database(number, moment, size, nowMicros));
@@ -135,7 +135,8 @@ record InfoCommand(String version, int port, int connectionsMax, IntSupplier con
         return text.toString();
     }
 
-    private static String database(int number, Moment moment, TableSize size, long nowMicros) throws IOException {
+    private static String database(int number, StoreSnapshot moment, TableSize size, long nowMicros)
+            throws IOException {
         long keys = 0;
         long expiring = 0;
         double millisLeft = 0;

@@ -8,10 +8,10 @@ import io.blockdb.db.Revision;
 import io.blockdb.service.Entry;
 import io.blockdb.service.HostedStore;
 import io.blockdb.service.MemoryBudget;
-import io.blockdb.service.Moment;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.service.ScanCursor;
 import io.blockdb.service.StoreScan;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.service.Task;
 import java.io.IOException;
 import java.util.Arrays;
@@ -245,12 +245,12 @@ final class KeyCommands {
         try (MemoryBudget.Account memory = session.services().memory().forRequest()) {
             ReadPoint now = ReadPoint.NOW.announcing(
                     length -> memory.take((long) RedisCommandRunner.VALUE_COPIES * length, "this history"));
-            Moment moment = Task.await(session.client().store().read(now.only(table, key)));
+            StoreSnapshot moment = Task.await(session.client().store().read(now.only(table, key)));
             write(moment.history(table, key, from, (int) count, HISTORY_BYTES_MAX), reply);
         }
     }
 
-    private static void write(Moment.History page, RedisReply reply) {
+    private static void write(StoreSnapshot.History page, RedisReply reply) {
         reply.array(page.revisions().size());
         for (Entry entry : page.revisions()) {
             Revision revision = entry.revision();

@@ -10,10 +10,10 @@ import io.blockdb.service.EntryDetail;
 import io.blockdb.service.ErrorCode;
 import io.blockdb.service.HostedStore;
 import io.blockdb.service.MemoryBudget;
-import io.blockdb.service.Moment;
 import io.blockdb.service.ScanCursor;
 import io.blockdb.service.StoreException;
 import io.blockdb.service.StoreScan;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.service.Task;
 import io.blockdb.service.Tx;
 import java.io.IOException;
@@ -38,7 +38,7 @@ final class Keyspace {
     private static final int READS_BETWEEN = 32;
 
     private final CommandContext terms;
-    private final @Nullable Moment moment;
+    private final @Nullable StoreSnapshot moment;
     private final @Nullable Tx transaction;
     private final Map<RedisKey, Revision> changes = new LinkedHashMap<>();
     private TableName table = RedisTables.of(0);
@@ -58,7 +58,7 @@ final class Keyspace {
             long received, long now, int valueMax, Deadline deadline, MemoryBudget.Account memory, HostedStore store) {}
 
     /** Reads from a moment or in a transaction. Without both, it only collects puts. */
-    Keyspace(CommandContext terms, @Nullable Moment moment, @Nullable Tx transaction) {
+    Keyspace(CommandContext terms, @Nullable StoreSnapshot moment, @Nullable Tx transaction) {
         this.terms = terms;
         this.moment = moment;
         this.transaction = transaction;
@@ -129,7 +129,7 @@ final class Keyspace {
      *
      * @param present gives a moment that has all that this has read
      */
-    boolean hasVersion(byte[] key, long version, Task<Moment> present) throws IOException {
+    boolean hasVersion(byte[] key, long version, Task<StoreSnapshot> present) throws IOException {
         Revision newest = find(key);
         if (newest != null) {
             return version == lastChange(newest);
@@ -137,7 +137,7 @@ final class Keyspace {
         if (version >= 0 || !RedisKey.isPossible(key.length)) {
             return version < 0;
         }
-        Moment read = moment != null ? moment : present.run();
+        StoreSnapshot read = moment != null ? moment : present.run();
         return read.history(table, key, ~version, 1, 0).revisions().isEmpty();
     }
 

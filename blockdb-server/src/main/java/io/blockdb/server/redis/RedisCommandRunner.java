@@ -6,9 +6,9 @@ import io.blockdb.server.config.LimitSettings;
 import io.blockdb.service.Consistency;
 import io.blockdb.service.ErrorCode;
 import io.blockdb.service.MemoryBudget;
-import io.blockdb.service.Moment;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.service.StoreException;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.service.Task;
 import io.blockdb.service.Tx;
 import java.io.IOException;
@@ -175,7 +175,7 @@ final class RedisCommandRunner {
                     .toList();
             at = keys.isEmpty() ? at : at.only(call.table(), keys);
         }
-        CompletableFuture<Moment> fixed = client.store().read(at);
+        CompletableFuture<StoreSnapshot> fixed = client.store().read(at);
         return then(fixed, threads, () -> {
             current = true;
             Keyspace keys = new Keyspace(terms, fixed.join(), null);
@@ -267,7 +267,7 @@ final class RedisCommandRunner {
     }
 
     /** A single ledger here already has all that the transaction has read. So this waits only with shards, on a worker. */
-    private Moment present(TableName table, byte[] key) throws IOException {
+    private StoreSnapshot present(TableName table, byte[] key) throws IOException {
         Consistency needed = client.store().waitsForMembers() ? Consistency.LINEARIZABLE : Consistency.EVENTUAL;
         return Task.await(client.store().read(now.consistency(needed, 0).only(table, key)));
     }

@@ -65,7 +65,7 @@ public final class CallerAuthenticator {
     private final Semaphore hashing;
     private final ReadLog reads;
     private final @Nullable SingleSignOn signOn;
-    private final AuditTrail trail = new AuditTrail();
+    private final SecurityLog trail = new SecurityLog();
     private volatile Rules rules;
 
     /**
@@ -209,7 +209,7 @@ public final class CallerAuthenticator {
     }
 
     /** The security log. */
-    public AuditTrail trail() {
+    public SecurityLog trail() {
         return trail;
     }
 

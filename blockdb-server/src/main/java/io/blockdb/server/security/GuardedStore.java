@@ -19,10 +19,10 @@ import io.blockdb.service.Consistency;
 import io.blockdb.service.Entry;
 import io.blockdb.service.EntryDetail;
 import io.blockdb.service.HostedStore;
-import io.blockdb.service.Moment;
 import io.blockdb.service.ReadNotes;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.service.Recording;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.service.TableDefinitions;
 import io.blockdb.service.Task;
 import io.blockdb.service.Tx;
@@ -202,7 +202,7 @@ public final class GuardedStore implements HostedStore {
     }
 
     private static List<ValueComparison> compare(
-            Moment moment, Caller caller, List<Operation.Put> puts, Runnable goingOn) throws IOException {
+            StoreSnapshot moment, Caller caller, List<Operation.Put> puts, Runnable goingOn) throws IOException {
         List<ValueComparison> stored = new ArrayList<>(puts.size());
         for (Operation.Put put : puts) {
             goingOn.run();
@@ -231,9 +231,9 @@ public final class GuardedStore implements HostedStore {
     }
 
     @Override
-    public CompletableFuture<Moment> read(ReadPoint at) {
+    public CompletableFuture<StoreSnapshot> read(ReadPoint at) {
         ReadPoint.Keys keys = at.keys();
-        CompletableFuture<Moment> fixed = Task.start(() -> {
+        CompletableFuture<StoreSnapshot> fixed = Task.start(() -> {
             if (keys != null && !guard.caller().mayAudit()) {
                 guard.caller().requireRead(keys.table());
             }
@@ -243,7 +243,7 @@ public final class GuardedStore implements HostedStore {
                 fixed,
                 guard.threads(),
                 () -> guard.current(at.consistency(), at.maxLagMillis())
-                        .thenApply(caller -> new GuardedMoment(fixed.join(), caller, guard)));
+                        .thenApply(caller -> new GuardedSnapshot(fixed.join(), caller, guard)));
     }
 
     @Override

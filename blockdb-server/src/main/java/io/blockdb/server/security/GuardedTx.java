@@ -87,7 +87,7 @@ public final class GuardedTx implements Tx {
         guard.logRead("get", table, key);
         Entry entry = transaction.get(table, key, detail);
         Caller caller = afterRead(table);
-        return entry == null ? null : GuardedMoment.shown(entry, caller);
+        return entry == null ? null : GuardedSnapshot.shown(entry, caller);
     }
 
     /** The cluster is asked once. Each further step is checked with what this member knows. */
@@ -102,7 +102,7 @@ public final class GuardedTx implements Tx {
             entries.close();
             throw e;
         }
-        return GuardedMoment.shown(entries, () -> {
+        return GuardedSnapshot.shown(entries, () -> {
             beforeRead(table);
             return guard.caller();
         });

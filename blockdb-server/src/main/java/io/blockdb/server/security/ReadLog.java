@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  * <p>Threading: any thread.
  */
 public final class ReadLog {
-    private static final Logger LOG = LoggerFactory.getLogger(AuditTrail.READS_LOGGER);
+    private static final Logger LOG = LoggerFactory.getLogger(SecurityLog.READS_LOGGER);
     private static final int KEY_BYTES_MAX = 512;
     private static final int BATCH_CHARS_MAX = 64 << 10;
     private static final HexFormat HEX = HexFormat.of().withUpperCase();
@@ -105,7 +105,7 @@ public final class ReadLog {
         }
         StringBuilder line = deferred == null ? new StringBuilder(160) : deferred;
         line.append("read principal=")
-                .append(AuditTrail.name(caller.id()))
+                .append(SecurityLog.name(caller.id()))
                 .append(" source=")
                 .append(request.source())
                 .append(" request=")

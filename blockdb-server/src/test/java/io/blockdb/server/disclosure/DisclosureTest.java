@@ -10,7 +10,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.blockdb.server.disclosure.Faces.Reply;
 import io.blockdb.server.redis.RespClient;
-import io.blockdb.server.security.AuditTrail;
+import io.blockdb.server.security.SecurityLog;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -49,7 +49,7 @@ import org.slf4j.LoggerFactory;
 @Timeout(600)
 @Tag("gate")
 class DisclosureTest {
-    private final Logger trail = (Logger) LoggerFactory.getLogger(AuditTrail.LOGGER);
+    private final Logger trail = (Logger) LoggerFactory.getLogger(SecurityLog.LOGGER);
     private final Level usualLevel = trail.getLevel();
     private final ListAppender<ILoggingEvent> logged = new ListAppender<>();
     private final ExecutorService threads = Executors.newCachedThreadPool();

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A database with a feed. */
 final class FeedFixture implements AutoCloseable {
-    static final FeedRights EVERYTHING = table -> FeedRights.EntryVisibility.WITH_VALUE;
+    static final FeedPermissions EVERYTHING = table -> FeedPermissions.EntryVisibility.WITH_VALUE;
 
     private final Path directory;
     private final Options options;

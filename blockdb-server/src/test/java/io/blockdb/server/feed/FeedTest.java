@@ -89,8 +89,9 @@ final class FeedTest {
 
     /** With watchers that are up to date, and with those that start later. The batch is larger than a page of a shard. */
     static void assertMarksBatches(BlockDb database, WatchStarter starter) throws Exception {
-        FeedRights onlyDefault = table ->
-                table.equals(EVENTS) ? FeedRights.EntryVisibility.NOTHING : FeedRights.EntryVisibility.WITH_VALUE;
+        FeedPermissions onlyDefault = table -> table.equals(EVENTS)
+                ? FeedPermissions.EntryVisibility.NOTHING
+                : FeedPermissions.EntryVisibility.WITH_VALUE;
         List<WatchParameters> requests = new ArrayList<>();
         for (WatchFilter filter : List.of(
                 FeedFixture.key("a1"),
@@ -131,8 +132,9 @@ final class FeedTest {
             long before = db.put("before", "v").sequence();
             db.database().put(EVENTS, new byte[] {1}, new byte[0]);
             db.put("after", "v");
-            FeedRights rights = table ->
-                    table.equals(EVENTS) ? FeedRights.EntryVisibility.NOTHING : FeedRights.EntryVisibility.WITH_VALUE;
+            FeedPermissions rights = table -> table.equals(EVENTS)
+                    ? FeedPermissions.EntryVisibility.NOTHING
+                    : FeedPermissions.EntryVisibility.WITH_VALUE;
             WatchFilter both = WatchFilter.ofTables(List.of(EVENTS, TableName.DEFAULT));
             Received received = db.watch(new WatchParameters(both, rights, SseFormat.TEXT, 0, null), Wire.open())
                     .awaitOver();
@@ -218,11 +220,11 @@ final class FeedTest {
         try (FeedFixture db = FeedFixture.in(directory)) {
             TableName secret = TableName.of("secret");
             TableName open = TableName.of("open");
-            FeedRights rights = table -> table.equals(secret)
-                    ? FeedRights.EntryVisibility.NOTHING
+            FeedPermissions rights = table -> table.equals(secret)
+                    ? FeedPermissions.EntryVisibility.NOTHING
                     : table.equals(open)
-                            ? FeedRights.EntryVisibility.WITH_VALUE
-                            : FeedRights.EntryVisibility.WITHOUT_VALUE;
+                            ? FeedPermissions.EntryVisibility.WITH_VALUE
+                            : FeedPermissions.EntryVisibility.WITHOUT_VALUE;
             Wire wire = db.watch(
                     new WatchParameters(WatchFilter.ofAllTables(), rights, SseFormat.BASE64, -1, null), Wire.open());
             db.database().put(secret, new byte[] {1}, new byte[] {1});
@@ -387,7 +389,7 @@ final class FeedTest {
         FeedLimits limits = new FeedLimits(
                 10, 64 << 10, 1 << 20, Duration.ofSeconds(60), Duration.ofSeconds(60), Duration.ofMillis(1), 1);
         AtomicBoolean may = new AtomicBoolean(true);
-        FeedRights rights = new FeedRights() {
+        FeedPermissions rights = new FeedPermissions() {
             @Override
             public EntryVisibility of(TableName table) {
                 return EntryVisibility.WITH_VALUE;

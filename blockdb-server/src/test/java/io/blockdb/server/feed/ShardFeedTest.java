@@ -298,8 +298,9 @@ class ShardFeedTest {
     @Test
     void rightsDecideWhatEachWatcherSees() throws Exception {
         databases.get(2).createTable(VERSIONS, TablePolicy.VERSIONED, true);
-        FeedRights few = table ->
-                table.equals(VERSIONS) ? FeedRights.EntryVisibility.NOTHING : FeedRights.EntryVisibility.WITHOUT_VALUE;
+        FeedPermissions few = table -> table.equals(VERSIONS)
+                ? FeedPermissions.EntryVisibility.NOTHING
+                : FeedPermissions.EntryVisibility.WITHOUT_VALUE;
         Wire all = watch(request(WatchFilter.ofAllTables(), -1));
         Wire limited = watch(new WatchParameters(WatchFilter.ofAllTables(), few, SseFormat.TEXT, -1, null));
         databases.get(2).put(VERSIONS, bytes("hidden"), bytes("v"));

@@ -27,8 +27,8 @@ import io.blockdb.db.BlockDb;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.server.grpc.GrpcClient.Exchange;
 import io.blockdb.server.http.fixtures.TrialServer;
-import io.blockdb.server.security.AuditTrail;
 import io.blockdb.server.security.RecordedReads;
+import io.blockdb.server.security.SecurityLog;
 import io.blockdb.v1.AlterTableRequest;
 import io.blockdb.v1.BlockDbProto;
 import io.blockdb.v1.Condition;
@@ -228,7 +228,7 @@ final class GrpcRightsTest {
     }
 
     private static Logger audit() {
-        return (Logger) LoggerFactory.getLogger(AuditTrail.LOGGER);
+        return (Logger) LoggerFactory.getLogger(SecurityLog.LOGGER);
     }
 
     @AfterAll

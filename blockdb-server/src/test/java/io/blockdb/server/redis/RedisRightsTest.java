@@ -10,8 +10,8 @@ import io.blockdb.access.Principal;
 import io.blockdb.access.Role;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Options;
-import io.blockdb.server.security.AuditTrail;
 import io.blockdb.server.security.RecordedReads;
+import io.blockdb.server.security.SecurityLog;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -81,7 +81,7 @@ class RedisRightsTest {
     private final Map<String, String> ids = new HashMap<>();
     private final List<String> audit = new CopyOnWriteArrayList<>();
     private final ch.qos.logback.classic.Logger trail =
-            (ch.qos.logback.classic.Logger) LoggerFactory.getLogger(AuditTrail.LOGGER);
+            (ch.qos.logback.classic.Logger) LoggerFactory.getLogger(SecurityLog.LOGGER);
     private final AppenderBase<ILoggingEvent> lines = new AppenderBase<>() {
         @Override
         protected void append(ILoggingEvent line) {

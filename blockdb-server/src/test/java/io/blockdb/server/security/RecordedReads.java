@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 
 /** Collects the log of reads of the servers in this process. Their tests store the value {@code secret}. */
 public final class RecordedReads extends AppenderBase<ILoggingEvent> implements AutoCloseable {
-    private final Logger logger = (Logger) LoggerFactory.getLogger(AuditTrail.READS_LOGGER);
+    private final Logger logger = (Logger) LoggerFactory.getLogger(SecurityLog.READS_LOGGER);
     private final List<String> lines = new CopyOnWriteArrayList<>();
     private final String table;
     private volatile boolean failing;

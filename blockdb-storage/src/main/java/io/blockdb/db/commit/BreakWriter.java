@@ -5,7 +5,7 @@ import io.blockdb.db.Operation;
 import io.blockdb.db.Replication;
 import io.blockdb.db.format.Break;
 import io.blockdb.db.rules.BreaksTable;
-import io.blockdb.db.rules.LevelTable;
+import io.blockdb.db.rules.FeatureVersionTable;
 import io.blockdb.db.state.Breaks;
 import io.blockdb.db.state.LedgerState;
 import java.io.IOException;
@@ -60,7 +60,7 @@ final class BreakWriter {
                     && canWrite(state, replication)) {
                 List<Batch> batches = new ArrayList<>();
                 if (raises) {
-                    batches.add(batch(new Operation.RaiseLevel(BreaksTable.LEVEL, LevelTable.WRITER), ""));
+                    batches.add(batch(new Operation.RaiseLevel(BreaksTable.LEVEL, FeatureVersionTable.WRITER), ""));
                 }
                 waiting.forEach(each -> batches.add(batchOf(each)));
                 replication.replicate(batches).join();

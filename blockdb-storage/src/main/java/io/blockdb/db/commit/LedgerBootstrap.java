@@ -11,7 +11,7 @@ import io.blockdb.db.Outcome;
 import io.blockdb.db.Proposal;
 import io.blockdb.db.format.AnchorFormat;
 import io.blockdb.db.format.DataDirectory;
-import io.blockdb.db.rules.LevelTable;
+import io.blockdb.db.rules.FeatureVersionTable;
 import io.blockdb.db.signing.KeyFiles;
 import io.blockdb.db.signing.LocalAnchor;
 import io.blockdb.db.state.LedgerState;
@@ -85,7 +85,7 @@ public final class LedgerBootstrap {
         Batch batch = new Batch(
                 "",
                 List.of(
-                        new Operation.RaiseLevel(LevelTable.FIRST, LevelTable.WRITER),
+                        new Operation.RaiseLevel(FeatureVersionTable.FIRST, FeatureVersionTable.WRITER),
                         new Operation.AddKey(verifierKey, options.nodeName())),
                 List.of(Batch.NO_SALT, Batch.NO_SALT),
                 null);

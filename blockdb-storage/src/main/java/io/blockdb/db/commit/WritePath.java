@@ -16,7 +16,7 @@ import io.blockdb.db.find.ValueRule;
 import io.blockdb.db.find.execution.FieldIndexes;
 import io.blockdb.db.format.Break;
 import io.blockdb.db.format.SystemTables;
-import io.blockdb.db.rules.LevelTable;
+import io.blockdb.db.rules.FeatureVersionTable;
 import io.blockdb.db.rules.RetentionTable;
 import io.blockdb.db.rules.StateTable;
 import io.blockdb.db.state.Breaks;
@@ -293,10 +293,10 @@ public final class WritePath {
     /** As {@code Store.define}. Raises the level of the rules in the same batch, so that a refusal leaves it as it was. */
     public Commit define(List<Operation> asked, String author) throws IOException {
         List<Operation> definitions = needed(asked);
-        int level = LevelTable.neededBy(definitions);
+        int level = FeatureVersionTable.neededBy(definitions);
         List<Operation> left = new ArrayList<>(definitions);
         for (; ; ) {
-            boolean raises = level > LevelTable.FIRST && state.level() < level;
+            boolean raises = level > FeatureVersionTable.FIRST && state.level() < level;
             try {
                 return raises ? commitRaisingLevel(level, left, author) : system(left, author);
             } catch (RefusedException e) {
@@ -351,7 +351,7 @@ public final class WritePath {
 
     private Commit commitRaisingLevel(int level, List<Operation> definitions, String author) throws IOException {
         List<Operation> all = new ArrayList<>(definitions);
-        all.add(0, new Operation.RaiseLevel(level, LevelTable.WRITER));
+        all.add(0, new Operation.RaiseLevel(level, FeatureVersionTable.WRITER));
         Commit both = system(all, author);
         return new Commit(
                 both.sequence() + 1,

@@ -34,7 +34,7 @@ import io.blockdb.db.index.FrameIndexWriter;
 import io.blockdb.db.index.IndexMaintenance;
 import io.blockdb.db.index.LsmIndex;
 import io.blockdb.db.packing.SegmentPacker;
-import io.blockdb.db.signing.KeyThefts;
+import io.blockdb.db.signing.CompromisedKeys;
 import io.blockdb.db.signing.SigningService;
 import io.blockdb.db.signing.SystemTableWriter;
 import io.blockdb.db.state.BlockInfoCache;
@@ -82,7 +82,7 @@ public final class Components implements Closeable {
     public final ReadViewFactory views;
     public final ErasureOperations erasures;
     public final Breaks breaks;
-    public final KeyThefts thefts;
+    public final CompromisedKeys thefts;
     public final SegmentPacker packer;
 
     private final @Nullable IndexMaintenance maintenance;
@@ -131,7 +131,7 @@ public final class Components implements Closeable {
         this.writePath = new WritePath(state, fieldIndexes, breaks, options, replication);
         this.scrubber = new Scrubber(directory, options, state, state.duties());
         SystemTableWriter own = writePath::system;
-        this.thefts = new KeyThefts(state.ledger(), breaks::all);
+        this.thefts = new CompromisedKeys(state.ledger(), breaks::all);
         this.signing = new SigningService(directory, options, state, blocks, thefts, own, replication, state.duties());
         state.throttle().setSource("read_back", signing::pressure);
         this.provers =
@@ -282,7 +282,8 @@ public final class Components implements Closeable {
     /** As {@code BlockDb.reportStolenKey}. */
     public boolean reportStolenKey(String keyId, @Nullable Checkpoint kept, String author) throws IOException {
         KeyEnd end = thefts.reportedEnd(signing.keys(), keyId, kept);
-        Break theft = KeyThefts.entry(keyId, end, options.environment().clock().micros(), author);
+        Break theft =
+                CompromisedKeys.entry(keyId, end, options.environment().clock().micros(), author);
         writePath.record(theft);
         return breaks.waiting().stream().map(Break::key).noneMatch(theft.key()::equals);
     }

@@ -219,7 +219,7 @@ public final class DatabaseOpener {
             if (options.readOnly()) {
                 // The follower only fills memtables in these indexes, so they need no share of the page caches.
                 Supplier<LsmIndex> empty = () -> newIndex(IndexVersion.empty(), new PageCache(0));
-                state.follow(new ReadOnlyFollower(empty, directory, options, state, seen));
+                state.follow(new ReadOnlyRefresher(empty, directory, options, state, seen));
                 tryAgainIfBehind(state);
             }
             return new OpenResult(state, maintenance, notes);

@@ -7,7 +7,7 @@ import io.blockdb.db.Options;
 import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.index.LsmIndex;
-import io.blockdb.db.rules.LevelTable;
+import io.blockdb.db.rules.FeatureVersionTable;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.ledger.LedgerCursor;
 import io.blockdb.ledger.ValueLocation;
@@ -228,7 +228,7 @@ final class LedgerReplay implements AutoCloseable {
             ValueLocation place = block.valuePlace(i);
             byte[] value = place == null ? block.value(i).value() : NO_VALUE;
             if (place == null && table.equals(SystemTables.FORMAT)) {
-                LevelTable.requireKnown(LevelTable.parse(value));
+                FeatureVersionTable.requireKnown(FeatureVersionTable.parse(value));
             }
             byte[] key = leaf.key();
             part.entries.add(new Entry(table, key, sequence + i, leaf.kind(), leaf.expiresAt(), value, place));

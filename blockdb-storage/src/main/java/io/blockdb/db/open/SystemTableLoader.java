@@ -7,7 +7,7 @@ import io.blockdb.base.TableName;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.index.IndexValue;
 import io.blockdb.db.index.LsmIndex;
-import io.blockdb.db.rules.LevelTable;
+import io.blockdb.db.rules.FeatureVersionTable;
 import io.blockdb.db.rules.TableCatalog;
 import io.blockdb.db.rules.TablesTable;
 import io.blockdb.ledger.Ledger;
@@ -21,11 +21,11 @@ final class SystemTableLoader {
 
     /** Reads the level of the rules and checks that this version knows it. */
     static int checkLevel(Ledger ledger, LsmIndex index) throws IOException {
-        IndexHit format = index.get(SystemTables.FORMAT, LevelTable.KEY, Long.MAX_VALUE);
-        return LevelTable.requireKnown(
+        IndexHit format = index.get(SystemTables.FORMAT, FeatureVersionTable.KEY, Long.MAX_VALUE);
+        return FeatureVersionTable.requireKnown(
                 format == null
-                        ? LevelTable.FIRST
-                        : LevelTable.parse(index.decode(SystemTables.FORMAT, LevelTable.KEY, format)
+                        ? FeatureVersionTable.FIRST
+                        : FeatureVersionTable.parse(index.decode(SystemTables.FORMAT, FeatureVersionTable.KEY, format)
                                 .read(ledger)));
     }
 

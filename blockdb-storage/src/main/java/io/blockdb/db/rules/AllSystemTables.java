@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /** All system tables. */
 public final class AllSystemTables {
     private static final List<SystemTable> ALL = List.of(
-            new LevelTable(),
+            new FeatureVersionTable(),
             new KeysTable(),
             new TablesTable(),
             new StateTable(),

@@ -118,12 +118,12 @@ public final class VerifiedBlock {
             } else if (principals) {
                 PrincipalsTable.requireParsable(leaf.key(), value.value());
             } else {
-                level = LevelTable.parse(value.value());
+                level = FeatureVersionTable.parse(value.value());
             }
         } catch (CorruptionException e) {
             throw corrupt(number, e.getMessage());
         }
-        LevelTable.requireKnown(level);
+        FeatureVersionTable.requireKnown(level);
     }
 
     private CorruptionException corrupt(int number, @Nullable String reason) {

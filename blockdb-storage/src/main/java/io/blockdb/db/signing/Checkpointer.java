@@ -85,7 +85,7 @@ final class Checkpointer {
     /** @param replication null if this database signs nothing */
     Checkpointer(
             OpenLedger open,
-            KeyThefts thefts,
+            CompromisedKeys thefts,
             Options options,
             DataDirectory directory,
             @Nullable Replication replication,

@@ -56,7 +56,7 @@ public final class KeyFiles {
     private final List<ExternalSigner> signers;
 
     /** Null if these keys sign nothing. */
-    private final @Nullable KeyThefts thefts;
+    private final @Nullable CompromisedKeys thefts;
 
     /** The text that was read last, and its key. The file is read for each signature, but parsing takes a millisecond. */
     private volatile Map.@Nullable Entry<String, SigningKey> parsed;
@@ -64,7 +64,7 @@ public final class KeyFiles {
     /** The last result of {@link #verifierKey}. */
     private volatile Map.@Nullable Entry<SigningKey, VerifierKey> derived;
 
-    private KeyFiles(Path directory, Options options, @Nullable KeyThefts thefts) {
+    private KeyFiles(Path directory, Options options, @Nullable CompromisedKeys thefts) {
         this.thefts = thefts;
         this.fileSystem = options.environment().fileSystem();
         this.directory = directory;
@@ -84,7 +84,7 @@ public final class KeyFiles {
     }
 
     /** The keys with which an open database signs. */
-    static KeyFiles toSign(DataDirectory directory, Options options, KeyThefts thefts) {
+    static KeyFiles toSign(DataDirectory directory, Options options, CompromisedKeys thefts) {
         return new KeyFiles(directory.keys(), options, options.readOnly() ? null : thefts);
     }
 

@@ -65,7 +65,7 @@ public final class SigningService {
             Options options,
             OpenLedger open,
             BlockSummaries summaries,
-            KeyThefts thefts,
+            CompromisedKeys thefts,
             SystemTableWriter writes,
             @Nullable Replication replication,
             Duties duties) {

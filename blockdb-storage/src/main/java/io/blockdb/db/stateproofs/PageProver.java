@@ -55,17 +55,17 @@ record PageProver(RunSet runSet, Receipt receipt, Checkpoint checkpoint, long bl
         try {
             StateVerifier.verifyUnder(proof, question, checkpoint);
         } catch (ProofException e) {
-            throw new RunDamagedException("the runs give an invalid proof: " + e.getMessage(), e);
+            throw new CorruptRunException("the runs give an invalid proof: " + e.getMessage(), e);
         }
         return proof;
     }
 
     /** The ledger is read at this sequence before the proof is verified, so it must at least exist. */
-    private long sequenceOf(byte[] position) throws RunDamagedException {
+    private long sequenceOf(byte[] position) throws CorruptRunException {
         long sequence = StateTree.sequenceOf(position);
         long end = runSet.point().entries();
         if (sequence < 0 || sequence >= end) {
-            throw new RunDamagedException("expected a record of a sequence below " + end + ", found " + sequence, null);
+            throw new CorruptRunException("expected a record of a sequence below " + end + ", found " + sequence, null);
         }
         return sequence;
     }

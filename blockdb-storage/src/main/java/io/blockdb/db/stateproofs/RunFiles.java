@@ -127,7 +127,7 @@ final class RunFiles {
             List<byte[]> contents = new ArrayList<>();
             try {
                 if (in.i32() != MAGIC || in.u8() != VERSION || !in.text().equals(table.toString())) {
-                    throw new RunDamagedException(NAME + " has another version or belongs to another table", null);
+                    throw new CorruptRunException(NAME + " has another version or belongs to another table", null);
                 }
                 savedBlocks = in.i64();
                 lastHash = Hash.of(in.bytes(Hash.LENGTH));
@@ -139,7 +139,7 @@ final class RunFiles {
                 }
                 in.expectEnd("the list of runs");
             } catch (CorruptionException e) {
-                throw new RunDamagedException(NAME + " is damaged: " + e.reason(), e);
+                throw new CorruptRunException(NAME + " is damaged: " + e.reason(), e);
             }
             requireConsistent(heads, names, contents);
             LedgerPoint point = savedBlocks < 0 || savedBlocks > blocks ? null : ledger.pointAt(savedBlocks);
@@ -175,7 +175,7 @@ final class RunFiles {
 
     /** Checks what readers of the runs rely on. A name must not lead to another file, because that would be deleted. */
     private static void requireConsistent(List<SortedRun.Head> heads, List<String> names, List<byte[]> contents)
-            throws RunDamagedException {
+            throws CorruptRunException {
         long entries = 0;
         for (int i = 0; i < heads.size(); i++) {
             SortedRun.Head head = heads.get(i);
@@ -187,7 +187,7 @@ final class RunFiles {
                     || head.span().end() <= entries
                     || head.top() < 0
                     || head.top() >= head.bytes()) {
-                throw new RunDamagedException(NAME + " is damaged: run " + i + " is impossible: " + head, null);
+                throw new CorruptRunException(NAME + " is damaged: run " + i + " is impossible: " + head, null);
             }
             entries = head.span().end();
         }
@@ -212,7 +212,7 @@ final class RunFiles {
         try {
             return SortedRun.inFile(head, files, directory.resolve(name));
         } catch (NoSuchFileException e) {
-            throw new RunDamagedException(name, 0, name + " is missing", e);
+            throw new CorruptRunException(name, 0, name + " is missing", e);
         }
     }
 
@@ -221,14 +221,14 @@ final class RunFiles {
             byte[] bytes = new byte[(int) Math.min(file.size(), LENGTH_MAX)];
             int checked = file.read(0, bytes, 0, bytes.length) - Integer.BYTES;
             if (checked < 0 || ByteBuffer.wrap(bytes).getInt(checked) != RunWriter.checksum(bytes, 0, checked)) {
-                throw new RunDamagedException("the checksum of " + NAME + " is wrong", null);
+                throw new CorruptRunException("the checksum of " + NAME + " is wrong", null);
             }
             return new ByteReader(NAME, 0, bytes, 0, checked);
         }
     }
 
     /** How verify reports corruption of a table's runs. */
-    static Failure failure(TableName table, RunDamagedException damage) {
+    static Failure failure(TableName table, CorruptRunException damage) {
         return new Failure(
                 "index/" + RunDirectories.nameOf(table) + "/" + (damage.file().isEmpty() ? NAME : damage.file()),
                 damage.offset(),

@@ -226,7 +226,7 @@ final class RunMerger {
                 : inFile(span, sources, bytes);
         try {
             if (!run.span().equals(span) || !hasSum(added, run.head().sum() - sum)) {
-                throw new RunDamagedException(run + " does not have the records of its inputs", null);
+                throw new CorruptRunException(run + " does not have the records of its inputs", null);
             }
             if (!tentative) {
                 RunReader.check(

@@ -68,7 +68,7 @@ final class RunReader {
     static void check(SortedRun run, LongConsumer pulse) throws IOException {
         try {
             compareWithEncoding(run, pulse, true);
-        } catch (RunDamagedException unconfirmed) {
+        } catch (CorruptRunException unconfirmed) {
             // Only the JDK's hashing may declare a run corrupt.
             compareWithEncoding(run, pulse, false);
         }
@@ -117,9 +117,9 @@ final class RunReader {
         return (int) (offset - windowOffset);
     }
 
-    private RunDamagedException damaged(long offset, String what, @Nullable Throwable cause) {
+    private CorruptRunException damaged(long offset, String what, @Nullable Throwable cause) {
         String file = run.fileName();
-        return new RunDamagedException(
+        return new CorruptRunException(
                 file, file.isEmpty() ? 0 : offset, run + " is damaged at byte " + offset + ": " + what, cause);
     }
 
@@ -168,7 +168,7 @@ final class RunReader {
     }
 
     /** Parses a fork. Both sides are {@link StoredNode}s. */
-    private Fork fork(StoredNode node, byte[] content) throws RunDamagedException {
+    private Fork fork(StoredNode node, byte[] content) throws CorruptRunException {
         long offset = node.offset;
         ByteReader in = new ByteReader("run", offset, content, 0, content.length);
         try {

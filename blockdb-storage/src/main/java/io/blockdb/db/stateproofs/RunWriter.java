@@ -69,7 +69,7 @@ final class RunWriter {
 
     void add(Leaf record) throws IOException {
         if (Arrays.compareUnsigned(last, record.position()) >= 0) {
-            throw new RunDamagedException("the records of a run are out of order", null);
+            throw new CorruptRunException("the records of a run are out of order", null);
         }
         last = record.position();
         records++;

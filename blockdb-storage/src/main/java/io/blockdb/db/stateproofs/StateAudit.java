@@ -84,7 +84,7 @@ public final class StateAudit {
             if (attempt(state, directory, options, scope, true).isEmpty()) {
                 return List.of();
             }
-        } catch (RunDamagedException e) {
+        } catch (CorruptRunException e) {
             LOG.warn(
                     "a temporary file of verify is corrupt, so the proved tables are checked again: {}",
                     e.getMessage());

@@ -73,7 +73,7 @@ final class TableAudit {
     /** The runs in the data directory, until they are compared. */
     private @Nullable RunSet stored;
 
-    private @Nullable RunDamagedException storedDamage;
+    private @Nullable CorruptRunException storedDamage;
 
     /** @param end where the audit ends */
     TableAudit(LedgerState state, TableName name, RunMerger merger, LedgerPoint end) {
@@ -95,7 +95,7 @@ final class TableAudit {
             try {
                 stored = kept.load(state.ledger(), end.blocks(), false);
                 return;
-            } catch (RunDamagedException e) {
+            } catch (CorruptRunException e) {
                 // A writer may have replaced a run since its list was read.
                 if (attempt == 3) {
                     storedDamage = e;
@@ -219,13 +219,13 @@ final class TableAudit {
     private void compareStored(RunSet found) throws IOException {
         try {
             if (!heads(found).equals(heads(runSet)) || found.changedAt() != changedAt) {
-                throw new RunDamagedException(
+                throw new CorruptRunException(
                         "their root differs: expected " + runSet.root() + ", found " + found.root(), null);
             }
             for (SortedRun run : found.runs()) {
                 RunReader.check(run, offset -> {});
             }
-        } catch (RunDamagedException e) {
+        } catch (CorruptRunException e) {
             storedDamage = e;
         } finally {
             stored = null;

@@ -142,7 +142,7 @@ final class TableProver {
         try {
             merger.checkRunning();
             return work.run();
-        } catch (RunDamagedException e) {
+        } catch (CorruptRunException e) {
             reset(e);
             throw e;
         } catch (CancellationException e) {
@@ -185,7 +185,7 @@ final class TableProver {
                 + runs.reached() + " of the ledger's " + state.entries() + " entries are read. Try again later.");
     }
 
-    private void reset(RunDamagedException damage) throws IOException {
+    private void reset(CorruptRunException damage) throws IOException {
         LOG.warn("the runs of proved table '{}' are built again: {}", table, damage.getMessage());
         idle = null;
         serve(null);
@@ -406,7 +406,7 @@ final class TableProver {
         try {
             beforeReading.run();
             return prover.prove(question, limit, signing.entries());
-        } catch (RunDamagedException e) {
+        } catch (CorruptRunException e) {
             return locked(() -> {
                 if (!isServed(prover)) {
                     throw pending(); // Somebody else has met the damage, or a merge will.
@@ -571,7 +571,7 @@ final class TableProver {
 
     /** Checks the run files that are in use but not listed in {@code RUNS}. Returns the first corruption, or null. */
     @Nullable
-    RunDamagedException checkUnsavedFiles() throws IOException {
+    CorruptRunException checkUnsavedFiles() throws IOException {
         List<SortedRun> unsaved;
         lock.lock();
         try {
@@ -584,7 +584,7 @@ final class TableProver {
                 RunReader.check(run, offset -> {});
             }
             return null;
-        } catch (RunDamagedException e) {
+        } catch (CorruptRunException e) {
             return e;
         } finally {
             unsaved.forEach(SortedRun::release);

@@ -340,7 +340,7 @@ public final class TableProvers implements AutoCloseable {
         for (boolean more = true; more; ) {
             try {
                 more = prover.build(end.blocks());
-            } catch (RunDamagedException e) {
+            } catch (CorruptRunException e) {
                 if (damaged) {
                     throw e;
                 }
@@ -356,7 +356,7 @@ public final class TableProvers implements AutoCloseable {
         TableProver prover = proverOf(question.table());
         try {
             return prover.prove(question, limit, needed, beforeReading);
-        } catch (RunDamagedException e) {
+        } catch (CorruptRunException e) {
             return prover.prove(question, limit, needed, beforeReading); // The runs are being built again.
         }
     }
@@ -372,7 +372,7 @@ public final class TableProvers implements AutoCloseable {
                 proverOf(question.table()), table -> new TailProver(state, table, signing, lastTails));
         try {
             return prover.prove(question, needed, known, beforeReading);
-        } catch (RunDamagedException e) {
+        } catch (CorruptRunException e) {
             return prover.prove(question, needed, known, beforeReading);
         }
     }
@@ -431,7 +431,7 @@ public final class TableProvers implements AutoCloseable {
     public List<Failure> verifyUnsavedRuns() throws IOException {
         List<Failure> failures = new ArrayList<>();
         for (TableProver table : tables.values()) {
-            RunDamagedException damage = table.checkUnsavedFiles();
+            CorruptRunException damage = table.checkUnsavedFiles();
             if (damage != null) {
                 failures.add(RunFiles.failure(table.table(), damage));
             }

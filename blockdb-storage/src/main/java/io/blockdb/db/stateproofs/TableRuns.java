@@ -79,7 +79,7 @@ final class TableRuns {
         if (saved == null) {
             try {
                 saved = files.load(state.ledger(), blocks, true);
-            } catch (RunDamagedException e) {
+            } catch (CorruptRunException e) {
                 LOG.warn("the runs of proved table '{}' are built again: {}", table, e.getMessage());
             }
         }

@@ -9,7 +9,7 @@ import io.blockdb.db.ReadOnlyException;
 import io.blockdb.db.RefusedException;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.index.IndexValue;
-import io.blockdb.db.rules.LevelTable;
+import io.blockdb.db.rules.FeatureVersionTable;
 import io.blockdb.db.rules.TotalsTable;
 import io.blockdb.db.signing.SystemTableWriter;
 import io.blockdb.db.state.LedgerState;
@@ -232,7 +232,7 @@ public final class TotalsRecorder {
             throw e;
         }
         if (state.level() < TotalsTable.LEVEL) {
-            writes.commit(List.of(new Operation.RaiseLevel(TotalsTable.LEVEL, LevelTable.WRITER)));
+            writes.commit(List.of(new Operation.RaiseLevel(TotalsTable.LEVEL, FeatureVersionTable.WRITER)));
         }
         if (!admin) {
             refilledAt.put(table, clock.nanos() + nanosUntilRefilled(table) + PAUSE_NANOS);

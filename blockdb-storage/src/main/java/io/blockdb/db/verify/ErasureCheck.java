@@ -45,7 +45,7 @@ final class ErasureCheck implements SystemTableHistory.Erasures {
     /** No erasure may break what this has. */
     final RetentionHistory retention = new RetentionHistory();
 
-    private final DamageCollector damages;
+    private final CorruptionCollector damages;
     private final Ledger ledger;
     /** Erasures with an entry below this sequence were carried out. */
     private final long doneThrough;
@@ -83,7 +83,7 @@ final class ErasureCheck implements SystemTableHistory.Erasures {
         void forEach(Predicate<LedgerBlock> goOn) throws IOException;
     }
 
-    ErasureCheck(DamageCollector damages, Ledger ledger, VerifyScope scope, AuditState state) {
+    ErasureCheck(CorruptionCollector damages, Ledger ledger, VerifyScope scope, AuditState state) {
         this.damages = damages;
         this.ledger = ledger;
         this.doneThrough = state.erasuresDoneThrough;
@@ -115,7 +115,7 @@ final class ErasureCheck implements SystemTableHistory.Erasures {
         long target = ByteBuffer.wrap(key).getLong();
         if (erased.add(target)) {
             explain(target, value, sequence, missing.remove(target), true);
-        } else if (repeated.size() < DamageCollector.MAX) {
+        } else if (repeated.size() < CorruptionCollector.MAX) {
             repeated.put(sequence, target);
         } else {
             damages.omit(1);
@@ -154,7 +154,7 @@ final class ErasureCheck implements SystemTableHistory.Erasures {
 
     /** Adds damage in the frame of a value that can be erased. */
     void addDoubtful(Failure failure) {
-        if (doubtful.size() <= DamageCollector.MAX) {
+        if (doubtful.size() <= CorruptionCollector.MAX) {
             doubtful.add(failure);
             doubted.add(failure.sequence());
         }
@@ -288,7 +288,7 @@ final class ErasureCheck implements SystemTableHistory.Erasures {
             if (erasedLater.contains(sequence)) {
                 continue;
             }
-            if (found.size() == DamageCollector.MAX) {
+            if (found.size() == CorruptionCollector.MAX) {
                 damages.omit(1);
                 continue;
             }

@@ -38,7 +38,7 @@ final class ErasureTargetAudit {
     private long bytes;
 
     /** Kept apart, because they follow the damage of blocks in the report. */
-    private final DamageCollector found = new DamageCollector();
+    private final CorruptionCollector found = new CorruptionCollector();
 
     /**
      * An entry of {@code _erasures}.
@@ -68,7 +68,7 @@ final class ErasureTargetAudit {
     }
 
     /** Checks the collected erasures, and returns all findings so far. */
-    DamageCollector check() throws IOException {
+    CorruptionCollector check() throws IOException {
         collected.sort(Comparator.comparingLong(Erasure::target));
         LedgerPoint head = ledger.head();
         LastBlockCache erasures = new LastBlockCache(ledger);

@@ -58,9 +58,9 @@ final class FilesAudit {
 
     private final FileSystem fileSystem;
     private final DataDirectory directory;
-    private final DamageCollector damages;
+    private final CorruptionCollector damages;
 
-    FilesAudit(FileSystem fileSystem, DataDirectory directory, DamageCollector damages) {
+    FilesAudit(FileSystem fileSystem, DataDirectory directory, CorruptionCollector damages) {
         this.fileSystem = fileSystem;
         this.directory = directory;
         this.damages = damages;

@@ -141,7 +141,7 @@ final class IndexComparison {
      *
      * @param pause comes between ranges of keys; null to read all at once
      */
-    boolean read(AuditPool pool, DamageCollector damages, @Nullable Pause pause) throws IOException {
+    boolean read(AuditPool pool, CorruptionCollector damages, @Nullable Pause pause) throws IOException {
         KeyRange rest = new KeyRange(state.indexKey, null);
         List<SstableInfo> left = new ArrayList<>(content.files());
         left.removeIf(file -> !mayHold(file) || rest.beginsAfter(file.largestKey()));
@@ -180,7 +180,7 @@ final class IndexComparison {
     }
 
     /** Adds a range to the sums. Takes the files from the list that are finished or damaged. */
-    private void read(List<SstableInfo> left, KeyRange range, AuditPool pool, DamageCollector damages)
+    private void read(List<SstableInfo> left, KeyRange range, AuditPool pool, CorruptionCollector damages)
             throws IOException {
         List<Callable<FileResult>> tasks = new ArrayList<>();
         for (SstableInfo file : left) {

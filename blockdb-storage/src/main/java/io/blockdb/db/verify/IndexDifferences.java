@@ -41,7 +41,7 @@ final class IndexDifferences {
     private final Ledger ledger;
     private final VerifyScope scope;
     private final EntryHash hash;
-    private final DamageCollector damages;
+    private final CorruptionCollector damages;
     private Map<Long, ExpectedEntry> expected = new TreeMap<>();
 
     /** What the index must contain for an entry, and how often it was found. */
@@ -65,7 +65,7 @@ final class IndexDifferences {
     }
 
     IndexDifferences(
-            IndexComparison comparison, Ledger ledger, VerifyScope scope, EntryHash hash, DamageCollector damages) {
+            IndexComparison comparison, Ledger ledger, VerifyScope scope, EntryHash hash, CorruptionCollector damages) {
         this.comparison = comparison;
         this.ledger = ledger;
         this.scope = scope;

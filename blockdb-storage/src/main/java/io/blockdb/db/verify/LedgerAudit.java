@@ -28,7 +28,7 @@ final class LedgerAudit implements ChainAudit.Findings {
     /** In a small heap, a batch is limited to this part of the heap. */
     private static final int BATCHES_PER_HEAP = 256;
 
-    private final DamageCollector damages;
+    private final CorruptionCollector damages;
     private final RootsAudit tree;
     private final RulesAudit rules;
     private final ErasureCheck erasures;
@@ -52,7 +52,7 @@ final class LedgerAudit implements ChainAudit.Findings {
     record Evidence(String file, LedgerPoint point) {}
 
     LedgerAudit(
-            DamageCollector damages,
+            CorruptionCollector damages,
             RootsAudit tree,
             RulesAudit rules,
             ErasureCheck erasures,

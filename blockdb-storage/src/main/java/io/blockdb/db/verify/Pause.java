@@ -10,7 +10,7 @@ import java.util.stream.Stream;
  *
  * <p>Threading: the thread that verifies.
  */
-record Pause(ScrubRound round, AuditState state, DamageCollector damages, Findings more) {
+record Pause(ScrubRound round, AuditState state, CorruptionCollector damages, Findings more) {
     /** The part of the verification that pauses. */
     @FunctionalInterface
     interface Findings {
@@ -25,7 +25,7 @@ record Pause(ScrubRound round, AuditState state, DamageCollector damages, Findin
 
     void run() throws IOException {
         List<Failure> found = Stream.concat(damages.failures().stream(), more.get().stream())
-                .limit(DamageCollector.MAX)
+                .limit(CorruptionCollector.MAX)
                 .toList();
         if (found.isEmpty()) {
             round.save(state);

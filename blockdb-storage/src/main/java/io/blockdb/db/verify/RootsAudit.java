@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: one thread at a time.
  */
 final class RootsAudit {
-    private final DamageCollector damages;
+    private final CorruptionCollector damages;
     private final Deque<RootClaim> claims = new ArrayDeque<>();
     private final MerkleTree tree;
     private final @Nullable TreeAudit files;
@@ -44,7 +44,7 @@ final class RootsAudit {
      * @param state says where it continues. The claims of fewer blocks were compared then, or are newer than its beginning
      */
     RootsAudit(
-            DamageCollector damages,
+            CorruptionCollector damages,
             List<RootClaim> claims,
             @Nullable TreeAudit files,
             boolean fromGenesis,

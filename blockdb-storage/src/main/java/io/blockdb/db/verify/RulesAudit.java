@@ -44,12 +44,12 @@ final class RulesAudit {
             SystemTables.TRANSACTIONS,
             SystemTables.PARTS);
 
-    private final DamageCollector damages;
+    private final CorruptionCollector damages;
     private final AuditState state;
     private final SystemTableHistory history;
 
     /** @param fromGenesis whether the verification has begun with block 0 */
-    RulesAudit(DamageCollector damages, boolean fromGenesis, ErasureCheck erasures, AuditState state) {
+    RulesAudit(CorruptionCollector damages, boolean fromGenesis, ErasureCheck erasures, AuditState state) {
         this.state = state;
         this.damages = damages;
         this.history = new SystemTableHistory(fromGenesis, erasures, erasures.retention);

@@ -28,7 +28,7 @@ final class UniqueKeyAudit {
     private final LevelCursor.SstableOpener tables;
     private final Ledger ledger;
     private final VerifyScope scope;
-    private final DamageCollector damages;
+    private final CorruptionCollector damages;
 
     /** @param tables opens the SSTables */
     UniqueKeyAudit(
@@ -36,7 +36,7 @@ final class UniqueKeyAudit {
             LevelCursor.SstableOpener tables,
             Ledger ledger,
             VerifyScope scope,
-            DamageCollector damages) {
+            CorruptionCollector damages) {
         this.content = content;
         this.tables = tables;
         this.ledger = ledger;

@@ -67,7 +67,7 @@ public final class Verifier {
     private final @Nullable OpenLedger live;
     private final IndexOpener indexes;
     private final VerifyScope scope;
-    private final DamageCollector damages = new DamageCollector();
+    private final CorruptionCollector damages = new CorruptionCollector();
     private final FilesAudit files;
     private final PinnedSstables tables;
     private final VerifyProgress progress;
@@ -583,7 +583,7 @@ public final class Verifier {
     }
 
     private static VerifyReport failed(CorruptionException e) {
-        DamageCollector damages = new DamageCollector();
+        CorruptionCollector damages = new CorruptionCollector();
         damages.add(e, -1);
         return new VerifyReport(0, 0, 0, 0, true, damages.failures(), 0, List.of());
     }

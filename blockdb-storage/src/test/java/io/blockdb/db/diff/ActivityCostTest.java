@@ -14,8 +14,8 @@ import io.blockdb.db.WriteBatch;
 import io.blockdb.service.ActivityRequest;
 import io.blockdb.service.ActivityResult;
 import io.blockdb.service.LocalStore;
-import io.blockdb.service.Moment;
 import io.blockdb.service.ReadPoint;
+import io.blockdb.service.StoreSnapshot;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -79,7 +79,7 @@ class ActivityCostTest {
     private void measure(int entries) throws IOException {
         fill(entries);
         try (BlockDb db = BlockDb.open(directory, Options.defaults())) {
-            Moment now = new LocalStore(() -> db).moment(ReadPoint.NOW);
+            StoreSnapshot now = new LocalStore(() -> db).moment(ReadPoint.NOW);
             long begin = System.nanoTime();
             ActivityPage first = now.activity(
                             new ActivityRequest(day(70), day(71), ActivityQuery.of(null, ALL), null), id -> true)

@@ -16,7 +16,7 @@ import io.blockdb.db.RefusedException;
 import io.blockdb.db.RefusedException.Reason;
 import io.blockdb.db.fixtures.Workload;
 import io.blockdb.db.format.SystemTables;
-import io.blockdb.db.rules.LevelTable;
+import io.blockdb.db.rules.FeatureVersionTable;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.ledger.LedgerCursor;
@@ -44,7 +44,7 @@ class IndexDeclarationsTest {
     }
 
     private int level() throws IOException {
-        return LevelTable.parse(db.get(SystemTables.FORMAT, LevelTable.KEY));
+        return FeatureVersionTable.parse(db.get(SystemTables.FORMAT, FeatureVersionTable.KEY));
     }
 
     private void refused(Reason reason, TableName table, String name, String fields) {

@@ -17,7 +17,7 @@ import io.blockdb.db.Options;
 import io.blockdb.db.Planned;
 import io.blockdb.db.fixtures.Workload;
 import io.blockdb.db.format.SystemTables;
-import io.blockdb.db.rules.LevelTable;
+import io.blockdb.db.rules.FeatureVersionTable;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.ledger.BlockEntry;
 import io.blockdb.proof.BlockHeader;
@@ -169,7 +169,9 @@ class DirectoryTest {
         try (BlockDb db = open()) {
             db.put("key".getBytes(UTF_8), "value".getBytes(UTF_8));
             Planned raise = Planned.system(
-                    SystemTables.FORMAT, LevelTable.KEY, "{\"level\":99,\"writer\":\"blockdb 9.0.0\"}".getBytes(UTF_8));
+                    SystemTables.FORMAT,
+                    FeatureVersionTable.KEY,
+                    "{\"level\":99,\"writer\":\"blockdb 9.0.0\"}".getBytes(UTF_8));
             BlockEntry entry = raise.encode(new byte[0], false);
             LedgerPoint head = Objects.requireNonNull(db.engine().head());
             BlockHeader header = new BlockHeader(

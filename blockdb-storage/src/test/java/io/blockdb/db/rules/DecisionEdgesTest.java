@@ -84,7 +84,7 @@ class DecisionEdgesTest {
 
     @Test
     void aRepeatedRequestOfSystemOperationsHasItsFirstAnswer() throws IOException {
-        raise(LevelTable.LEVEL);
+        raise(FeatureVersionTable.LEVEL);
         List<Ask> asks = List.of(
                 ask(add(ADA)),
                 ask(new Operation.AddIfUnchanged(add(BOB), 100), GROUP),
@@ -197,8 +197,8 @@ class DecisionEdgesTest {
     @Test
     void singleSignOnNeedsItsLevelAndAPrincipalThatStays() throws IOException {
         engine.refuses(Reason.LEVEL_CONFLICT, List.of(1), ask(add(ADA), SIGN_ON));
-        raise(LevelTable.neededBy(List.of(SIGN_ON)));
-        raise(LevelTable.neededBy(List.of(GROUP)));
+        raise(FeatureVersionTable.neededBy(List.of(SIGN_ON)));
+        raise(FeatureVersionTable.neededBy(List.of(GROUP)));
         engine.commits(ask(add(ADA), add(BOB), GROUP));
         engine.refuses(Reason.INVALID, List.of(1), ask(SIGN_ON, new Operation.RemovePrincipal(ADA)));
         engine.commits(ask(SIGN_ON));

@@ -45,7 +45,7 @@ class PartRulesTest {
     private final EngineFixture engine = EngineFixture.founded();
 
     PartRulesTest() throws IOException {
-        engine.commits(ask(new Operation.RaiseLevel(LevelTable.LEVEL, "w"))
+        engine.commits(ask(new Operation.RaiseLevel(FeatureVersionTable.LEVEL, "w"))
                 .operation(new Operation.DeclareShards(LAYOUT))
                 .create("t", TablePolicy.VERSIONED, true));
     }
@@ -237,8 +237,8 @@ class PartRulesTest {
     void aFullLedgerTakesNoStep() throws IOException {
         LedgerState state = stateOf(engine.engine);
         DecisionView full = new DecisionView(state.index(), state.ledger(), null, EntryLeaf.NUMBER_MAX + 1);
-        BatchDecider decider =
-                new BatchDecider(full, state.catalog(), null, List.of(), LevelTable.LEVEL, EngineFixture.ID, 1, 1);
+        BatchDecider decider = new BatchDecider(
+                full, state.catalog(), null, List.of(), FeatureVersionTable.LEVEL, EngineFixture.ID, 1, 1);
         for (Ask step : List.of(prepare("x", new Ask()), abort("x"))) {
             assertInstanceOf(Decision.Refused.class, decider.decide(step.batch()));
         }

@@ -243,7 +243,7 @@ class SystemRulesTest {
         engine.refuses(
                 Reason.LEVEL_CONFLICT,
                 List.of(0),
-                new Ask().operation(new Operation.RaiseLevel(LevelTable.LEVEL + 1, "w")));
+                new Ask().operation(new Operation.RaiseLevel(FeatureVersionTable.LEVEL + 1, "w")));
         Commit same = EngineFixture.committed(engine.apply(new Ask().operation(new Operation.RaiseLevel(1, "w")))
                 .outcomes()
                 .get(0));

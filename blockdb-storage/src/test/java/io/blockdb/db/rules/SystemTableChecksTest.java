@@ -36,7 +36,7 @@ class SystemTableChecksTest {
     private static final String ADA = "00000000000000aa";
     private static final byte[] NONE = {};
 
-    private SystemTableHistory history = history(true, LevelTable.LEVEL);
+    private SystemTableHistory history = history(true, FeatureVersionTable.LEVEL);
 
     private static SystemTableHistory history(boolean whole, int level) {
         SystemTableHistory.Erasures none = new SystemTableHistory.Erasures() {
@@ -137,7 +137,7 @@ class SystemTableChecksTest {
 
     @Test
     void aLevelNamesItsWriter() {
-        assertArrayEquals(json("{'level':2,'writer':'w'}"), LevelTable.value(2, "w"));
+        assertArrayEquals(json("{'level':2,'writer':'w'}"), FeatureVersionTable.value(2, "w"));
     }
 
     @Test

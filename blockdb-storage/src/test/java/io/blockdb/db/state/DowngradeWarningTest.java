@@ -3,7 +3,7 @@ package io.blockdb.db.state;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.blockdb.db.rules.LevelTable;
+import io.blockdb.db.rules.FeatureVersionTable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -41,8 +41,8 @@ class DowngradeWarningTest {
     @Test
     void knowsThisRelease() {
         assertTrue(
-                DowngradeWarning.Change.ofLevel(1, LevelTable.LEVEL + 1)
-                        .warning(LevelTable.WRITER)
+                DowngradeWarning.Change.ofLevel(1, FeatureVersionTable.LEVEL + 1)
+                        .warning(FeatureVersionTable.WRITER)
                         .isPresent(),
                 "add this release to DowngradeWarning.RELEASES");
     }

@@ -22,8 +22,8 @@ import io.blockdb.db.fixtures.Workload;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.rules.CredentialsTable;
 import io.blockdb.db.rules.ErasuresTable;
+import io.blockdb.db.rules.FeatureVersionTable;
 import io.blockdb.db.rules.GroupEntries;
-import io.blockdb.db.rules.LevelTable;
 import io.blockdb.db.rules.PrincipalsTable;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.io.MemoryFileSystem.UnsyncedPolicy;
@@ -193,8 +193,8 @@ class ForgedAccessTest {
         BlockEntry level = entry(
                 EntryLeaf.KIND_PUT,
                 SystemTables.FORMAT,
-                LevelTable.KEY,
-                LevelTable.value(GroupEntries.LEVEL, "test"),
+                FeatureVersionTable.KEY,
+                FeatureVersionTable.value(GroupEntries.LEVEL, "test"),
                 NOTHING,
                 0);
         BlockEntry finance = principal(Principal.of(NEW, "finance", List.of()));

@@ -20,8 +20,8 @@ import io.blockdb.db.fixtures.EngineFixture;
 import io.blockdb.db.fixtures.Workload;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.rules.ErasuresTable;
+import io.blockdb.db.rules.FeatureVersionTable;
 import io.blockdb.db.rules.KeysTable;
-import io.blockdb.db.rules.LevelTable;
 import io.blockdb.db.rules.TablesTable;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.io.MemoryFileSystem.UnsyncedPolicy;
@@ -147,7 +147,7 @@ class ForgedRulesTest {
 
     @Test
     void whatRetentionAndHoldsForbid() throws IOException {
-        BlockEntry level = put(SystemTables.FORMAT, "level", LevelTable.value(6, "w"));
+        BlockEntry level = put(SystemTables.FORMAT, "level", FeatureVersionTable.value(6, "w"));
         BlockEntry erasure = entry(
                 EntryLeaf.KIND_PUT,
                 SystemTables.ERASURES,
@@ -285,7 +285,13 @@ class ForgedRulesTest {
     void theLevelIsOnlyRaised() throws IOException {
         refused(
                 "only raised",
-                entry(EntryLeaf.KIND_PUT, SystemTables.FORMAT, LevelTable.KEY, LevelTable.value(1, "w"), NOTHING, 0));
+                entry(
+                        EntryLeaf.KIND_PUT,
+                        SystemTables.FORMAT,
+                        FeatureVersionTable.KEY,
+                        FeatureVersionTable.value(1, "w"),
+                        NOTHING,
+                        0));
     }
 
     @Test

@@ -25,7 +25,7 @@ import io.blockdb.db.WriteBatch;
 import io.blockdb.db.fixtures.Ask;
 import io.blockdb.db.fixtures.EngineFixture;
 import io.blockdb.db.fixtures.Quiet;
-import io.blockdb.db.rules.LevelTable;
+import io.blockdb.db.rules.FeatureVersionTable;
 import io.blockdb.io.Environment;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.proof.ShardLayout;
@@ -348,7 +348,7 @@ class ScrubRestartTest {
         MemoryFileSystem disk;
         try (EngineFixture engine = EngineFixture.founded()) {
             engine.commits(new Ask()
-                    .operation(new Operation.RaiseLevel(LevelTable.LEVEL, "w"))
+                    .operation(new Operation.RaiseLevel(FeatureVersionTable.LEVEL, "w"))
                     .operation(new Operation.DeclareShards(layout))
                     .create("t", TablePolicy.VERSIONED, false));
             engine.commits(new Ask().put("t", "a", "v").operation(new Operation.Prepare("x", home, 1)));

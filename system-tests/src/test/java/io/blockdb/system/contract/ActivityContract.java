@@ -19,9 +19,9 @@ import io.blockdb.service.Consistency;
 import io.blockdb.service.DiffResult;
 import io.blockdb.service.Entry;
 import io.blockdb.service.EntryDetail;
-import io.blockdb.service.Moment;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.service.Store;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.service.Task;
 import io.blockdb.service.Tx;
 import io.blockdb.service.WriteResult;
@@ -73,7 +73,7 @@ public abstract class ActivityContract extends OldQueueContract {
         return table;
     }
 
-    Moment read(ReadPoint at) throws IOException {
+    StoreSnapshot read(ReadPoint at) throws IOException {
         return Task.await(store().read(at));
     }
 

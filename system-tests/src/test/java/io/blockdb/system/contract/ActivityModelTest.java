@@ -30,9 +30,9 @@ import io.blockdb.service.ActivityRequest;
 import io.blockdb.service.ActivityResult;
 import io.blockdb.service.Entry;
 import io.blockdb.service.EntryDetail;
-import io.blockdb.service.Moment;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.service.Store;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.service.Task;
 import io.blockdb.testing.Ports;
 import io.blockdb.testing.Sample;
@@ -177,7 +177,7 @@ class ActivityModelTest {
             }
         }
         Task.await(node.store().write(batch, Runnable::run));
-        Moment now = Task.await(node.store().read(ReadPoint.NOW));
+        StoreSnapshot now = Task.await(node.store().read(ReadPoint.NOW));
         for (Deed deed : planned) {
             Entry entry = now.get(deed.table, deed.key.getBytes(UTF_8), EntryDetail.VALUE);
             Stored after = entry == null

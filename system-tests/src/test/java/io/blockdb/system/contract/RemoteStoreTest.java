@@ -19,10 +19,10 @@ import io.blockdb.server.Server;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.service.Entry;
 import io.blockdb.service.EntryDetail;
-import io.blockdb.service.Moment;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.service.SearchResultPage;
 import io.blockdb.service.Store;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.service.Task;
 import io.blockdb.service.WriteResult;
 import java.io.IOException;
@@ -103,7 +103,7 @@ class RemoteStoreTest extends StoreContract {
             batch.put(table, new byte[] {key}, "{}".getBytes(StandardCharsets.UTF_8));
         }
         writeWithoutAuthor(batch);
-        Moment now = Task.await(store.read(ReadPoint.NOW));
+        StoreSnapshot now = Task.await(store.read(ReadPoint.NOW));
         Query query = Query.of(table).limit(2);
         byte[] position =
                 now.find(query, EntryDetail.KEY, () -> {}).hits().get(0).position();

@@ -17,9 +17,9 @@ import io.blockdb.db.TablePolicy;
 import io.blockdb.db.WriteBatch;
 import io.blockdb.db.results.TableCreation;
 import io.blockdb.service.ErrorCode;
-import io.blockdb.service.Moment;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.service.Store;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.service.TableDefinitions;
 import io.blockdb.service.Task;
 import java.io.IOException;
@@ -42,8 +42,8 @@ public abstract class RepeatedSetUpContract {
 
     private void assertTable(TableName name, String keep, String eraseAfter, boolean proved, String rule)
             throws IOException {
-        Moment now = Task.await(store().read(ReadPoint.NOW));
-        Moment.Table table = now.tables(false).stream()
+        StoreSnapshot now = Task.await(store().read(ReadPoint.NOW));
+        StoreSnapshot.Table table = now.tables(false).stream()
                 .filter(each -> each.info().name().equals(name))
                 .findAny()
                 .orElseThrow();
@@ -156,7 +156,7 @@ public abstract class RepeatedSetUpContract {
         assertFalse(store().define(TableDefinitions.alter(name, true, null, year, null, null), "")
                 .existing());
         assertEquals(
-                List.of(new Moment.Table(
+                List.of(new StoreSnapshot.Table(
                         new TableInfo(name, TablePolicy.VERSIONED, true, true),
                         null,
                         new RetentionRule(year, year),

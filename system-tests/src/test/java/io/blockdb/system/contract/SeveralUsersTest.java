@@ -21,9 +21,9 @@ import io.blockdb.server.security.RequestMetadata;
 import io.blockdb.service.ActivityRequest;
 import io.blockdb.service.ActivityResult;
 import io.blockdb.service.DiffResult;
-import io.blockdb.service.Moment;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.service.SearchNotes;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.service.Task;
 import io.blockdb.testing.Ports;
 import java.io.IOException;
@@ -50,7 +50,7 @@ class SeveralUsersTest {
     Path directory;
 
     private Node node;
-    private Moment now;
+    private StoreSnapshot now;
     private ReadPoint from;
 
     @AfterEach
@@ -141,7 +141,7 @@ class SeveralUsersTest {
         Task.await(node.store().write(batch, Runnable::run));
     }
 
-    private Moment asReaderOf(TableName table) throws IOException {
+    private StoreSnapshot asReaderOf(TableName table) throws IOException {
         String id = node.principals()
                 .add("reader-" + table, List.of(Grant.of(Role.READER, table)), "")
                 .id();

@@ -31,12 +31,12 @@ import io.blockdb.service.DiffResult;
 import io.blockdb.service.Entry;
 import io.blockdb.service.EntryDetail;
 import io.blockdb.service.ErrorCode;
-import io.blockdb.service.Moment;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.service.ScanCursor;
 import io.blockdb.service.SearchResultPage;
 import io.blockdb.service.Store;
 import io.blockdb.service.StoreScan;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.service.Task;
 import io.blockdb.service.Tx;
 import io.blockdb.service.WriteResult;
@@ -123,7 +123,7 @@ public abstract class StoreContract extends ActivityContract {
         DiffQuery query = DiffQuery.of(table)
                 .by(Objects.requireNonNullElse(author().name(), author().id()))
                 .limit(1);
-        Moment now = read(ReadPoint.NOW);
+        StoreSnapshot now = read(ReadPoint.NOW);
 
         DiffResult first = now.diff(from, query);
         write(new WriteBatch().put(table, bytes(key(2)), bytes("again")));
@@ -149,7 +149,7 @@ public abstract class StoreContract extends ActivityContract {
         write(new WriteBatch()
                 .put(table, bytes("text"), bytes("{\"n\":\"7\"}"))
                 .put(table, bytes("none"), bytes("{}")));
-        Moment now = read(ReadPoint.NOW);
+        StoreSnapshot now = read(ReadPoint.NOW);
         for (String where : List.of("n > 5", "m = 1", "n:number > 5 or n is empty")) {
             List<Hits.Gap> found = now.find(Query.of(table).where(where).counting(), EntryDetail.KEY, () -> {})
                     .gaps();
@@ -180,7 +180,7 @@ public abstract class StoreContract extends ActivityContract {
     void aScanHasItsRangeInOrder() throws IOException {
         TableName table = filled();
         KeyRange range = KeyRange.between(bytes(key(2)), bytes(key(6)));
-        Moment now = read(ReadPoint.NOW);
+        StoreSnapshot now = read(ReadPoint.NOW);
 
         assertEquals(List.of("k02", "k03", "k04", "k05"), keys(now.scan(StoreScan.of(table, range, EntryDetail.KEY))));
         assertEquals(
@@ -200,7 +200,7 @@ public abstract class StoreContract extends ActivityContract {
         Cut before = read(ReadPoint.NOW).cut();
         write(new WriteBatch().delete(table, bytes(key(0))).put(table, bytes(key(1)), bytes("later")));
 
-        Moment past = read(ReadPoint.NOW.cut(before));
+        StoreSnapshot past = read(ReadPoint.NOW.cut(before));
 
         assertEquals(
                 KEYS,
@@ -222,10 +222,10 @@ public abstract class StoreContract extends ActivityContract {
         write(new WriteBatch().put(table, bytes("k"), bytes("1")));
         write(new WriteBatch().delete(table, bytes("k")));
         write(new WriteBatch().put(table, bytes("k"), bytes("3")));
-        Moment now = read(ReadPoint.NOW);
+        StoreSnapshot now = read(ReadPoint.NOW);
 
-        Moment.History first = now.history(table, bytes("k"), 0, 2, 1 << 20);
-        Moment.History second = now.history(table, bytes("k"), first.next(), 2, 1 << 20);
+        StoreSnapshot.History first = now.history(table, bytes("k"), 0, 2, 1 << 20);
+        StoreSnapshot.History second = now.history(table, bytes("k"), first.next(), 2, 1 << 20);
 
         assertEquals("1", text(first.revisions().get(0)));
         assertEquals(Revision.State.DELETED, first.revisions().get(1).revision().state());
@@ -243,12 +243,12 @@ public abstract class StoreContract extends ActivityContract {
             write(new WriteBatch().put(table, bytes("k"), bytes(value)));
         }
         write(new WriteBatch().put(table, bytes("j"), bytes("before")).put(table, bytes("l"), bytes("behind")));
-        Moment then = read(ReadPoint.NOW.cut(read(ReadPoint.NOW).cut()));
+        StoreSnapshot then = read(ReadPoint.NOW.cut(read(ReadPoint.NOW).cut()));
         write(new WriteBatch().put(table, bytes("k"), bytes("later")));
 
-        Moment.History byCount = then.reversedHistory(table, bytes("k"), Long.MAX_VALUE, 2, 1 << 20);
-        Moment.History byBytes = then.reversedHistory(table, bytes("k"), byCount.next(), 9, 2);
-        Moment.History last = then.reversedHistory(table, bytes("k"), byBytes.next(), 9, 0);
+        StoreSnapshot.History byCount = then.reversedHistory(table, bytes("k"), Long.MAX_VALUE, 2, 1 << 20);
+        StoreSnapshot.History byBytes = then.reversedHistory(table, bytes("k"), byCount.next(), 9, 2);
+        StoreSnapshot.History last = then.reversedHistory(table, bytes("k"), byBytes.next(), 9, 0);
 
         assertEquals(
                 List.of(List.of("5", "4"), List.of("3", "2"), List.of("1")),
@@ -259,14 +259,16 @@ public abstract class StoreContract extends ActivityContract {
                         .toList());
         assertEquals(-1, last.next());
         assertEquals(author(), last.revisions().get(0).author());
-        assertEquals(new Moment.History(List.of(), -1), then.reversedHistory(table, bytes("i"), Long.MAX_VALUE, 2, 9));
+        assertEquals(
+                new StoreSnapshot.History(List.of(), -1),
+                then.reversedHistory(table, bytes("i"), Long.MAX_VALUE, 2, 9));
     }
 
     @Test
     void aSearchGoesOnBehindItsPage() throws IOException {
         TableName table = filled();
         Query query = Query.of(table).where("n >= 7").order("n:desc").limit(3);
-        Moment now = read(ReadPoint.NOW);
+        StoreSnapshot now = read(ReadPoint.NOW);
 
         SearchResultPage first = now.find(query, EntryDetail.VALUE, () -> {});
         SearchResultPage second = now.find(query.after(first.next()), EntryDetail.VALUE, () -> {});
@@ -297,7 +299,7 @@ public abstract class StoreContract extends ActivityContract {
     void groupsGoOnBehindTheirPage() throws IOException {
         Query query =
                 Query.of(filled()).where("n in (1, 2) or not n < 10").sum("n").max("m");
-        Moment now = read(ReadPoint.NOW);
+        StoreSnapshot now = read(ReadPoint.NOW);
 
         SearchResultPage all = now.find(query, EntryDetail.KEY, () -> {});
         SearchResultPage first = now.find(query.groupBy("n").limit(3), EntryDetail.KEY, () -> {});
@@ -322,7 +324,7 @@ public abstract class StoreContract extends ActivityContract {
     void tablesHaveTheirRulesAndSizes() throws IOException {
         TableName name = filled();
 
-        Moment.Table table = read(ReadPoint.NOW).tables(true).stream()
+        StoreSnapshot.Table table = read(ReadPoint.NOW).tables(true).stream()
                 .filter(each -> each.info().name().equals(name))
                 .findAny()
                 .orElseThrow();

@@ -10,7 +10,7 @@ import io.blockdb.db.Commit;
 import io.blockdb.db.Operation;
 import io.blockdb.db.RetentionRule;
 import io.blockdb.db.results.TableCreation;
-import io.blockdb.service.Moment;
+import io.blockdb.service.StoreSnapshot;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -34,7 +34,7 @@ final class CreateTableRequest {
     /** @param tables what the server has now */
     CreateTableRequest(List<Operation> definitions, EntryCalls.Tables tables) {
         TableName name = ((Operation.CreateTable) definitions.get(0)).table();
-        Moment.Table table = tables.tables().stream()
+        StoreSnapshot.Table table = tables.tables().stream()
                 .filter(each -> each.info().name().equals(name) && each.info().declared())
                 .findAny()
                 .orElse(null);

@@ -52,9 +52,9 @@ import io.blockdb.service.ErasedValue;
 import io.blockdb.service.ErrorCode;
 import io.blockdb.service.KeyChange;
 import io.blockdb.service.Maintenance;
-import io.blockdb.service.Moment;
 import io.blockdb.service.Proofs;
 import io.blockdb.service.Store;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.service.Task;
 import io.blockdb.service.Tx;
 import io.blockdb.service.WriteResult;
@@ -303,8 +303,8 @@ public final class RemoteDatabase implements Database, Proofs, Maintenance {
     }
 
     @Override
-    public List<Moment> eachLedger() throws IOException {
-        List<Moment> moments = new ArrayList<>();
+    public List<StoreSnapshot> eachLedger() throws IOException {
+        List<StoreSnapshot> moments = new ArrayList<>();
         for (LedgerId ledger : ledgers()) {
             moments.add(ledger(ledger, false).now());
         }

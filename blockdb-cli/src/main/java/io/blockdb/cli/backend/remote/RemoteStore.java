@@ -22,9 +22,9 @@ import io.blockdb.db.Operation;
 import io.blockdb.db.WriteBatch;
 import io.blockdb.db.results.TableCreation;
 import io.blockdb.service.ErrorCode;
-import io.blockdb.service.Moment;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.service.Store;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.service.Task;
 import io.blockdb.service.Tx;
 import io.blockdb.service.WriteResult;
@@ -91,7 +91,7 @@ public final class RemoteStore implements Store {
             return null;
         }
         List<TableName> names = new ArrayList<>();
-        for (Moment.Table table : listed.tables()) {
+        for (StoreSnapshot.Table table : listed.tables()) {
             writer.learn(table.info().name(), table.info().policy());
             names.add(table.info().name());
         }
@@ -172,9 +172,9 @@ public final class RemoteStore implements Store {
 
     /** Every read is linearizable. The first read finds out whether there is a block of a height. */
     @Override
-    public CompletableFuture<Moment> read(ReadPoint at) {
+    public CompletableFuture<StoreSnapshot> read(ReadPoint at) {
         try {
-            return CompletableFuture.completedFuture(RemoteMoment.of(this, ledger, at));
+            return CompletableFuture.completedFuture(RemoteSnapshot.of(this, ledger, at));
         } catch (IOException | RuntimeException e) {
             return CompletableFuture.failedFuture(e);
         }

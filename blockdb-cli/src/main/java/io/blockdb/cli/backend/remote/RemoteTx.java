@@ -31,7 +31,7 @@ record RemoteTx(RemoteStore store, TxCalls calls) implements Tx {
             return store.execute(calls.get(table, key, detail, false).orEmpty(ErrorCode.NOT_FOUND))
                     .orElse(null);
         } catch (ErasedException erased) {
-            return erased(erased, () -> scan(table, RemoteMoment.only(key), detail));
+            return erased(erased, () -> scan(table, RemoteSnapshot.only(key), detail));
         } catch (IllegalArgumentException e) {
             if (detail != EntryDetail.AUTHOR) {
                 throw e;

@@ -15,8 +15,8 @@ import io.blockdb.server.http.json.WriteRequest;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.security.GuardedStore;
 import io.blockdb.service.ErrorCode;
-import io.blockdb.service.Moment;
 import io.blockdb.service.ReadPoint;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.service.Task;
 import io.blockdb.service.WriteResult;
 import io.javalin.http.Context;
@@ -64,7 +64,7 @@ record BatchChainResource(Node node, Executor answers, ServerConfig config, Dura
         List<String> ledgers = store.ledgers();
         boolean sharded = ledgers.size() > 1;
         String leader = sharded ? "" : node.otherLeader(ledgers.get(0));
-        CompletableFuture<Moment> now = store.read(ReadPoint.NOW);
+        CompletableFuture<StoreSnapshot> now = store.read(ReadPoint.NOW);
         CompletableFuture<long[]> written = Task.after(now, answers, () -> {
             List<CompletableFuture<WriteResult>> writes =
                     chain(store, requests, sharded ? 0 : now.join().entries()).stream()

@@ -13,8 +13,8 @@ import io.blockdb.service.Deadline;
 import io.blockdb.service.Entry;
 import io.blockdb.service.EntryDetail;
 import io.blockdb.service.MemoryBudget;
-import io.blockdb.service.Moment;
 import io.blockdb.service.ReadPoint;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.service.Task;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -93,7 +93,7 @@ record DebeziumWriter(
                                 : CompletableFuture.failedFuture(failure));
     }
 
-    private CompletableFuture<@Nullable Void> write(List<IngestEvent> events, Moment moment) throws IOException {
+    private CompletableFuture<@Nullable Void> write(List<IngestEvent> events, StoreSnapshot moment) throws IOException {
         WriteBatch batch = new WriteBatch();
         List<AtomicInteger> outcomes = new ArrayList<>();
         try {
@@ -110,7 +110,7 @@ record DebeziumWriter(
     }
 
     /** Adds to a batch what an event changes. Returns the count to which the event belongs. */
-    private AtomicInteger add(IngestEvent event, Moment moment, WriteBatch batch) throws IOException {
+    private AtomicInteger add(IngestEvent event, StoreSnapshot moment, WriteBatch batch) throws IOException {
         byte[] id = event.id();
         if (moment.get(seen, id, EntryDetail.VALUE) != null) {
             return counts.existing();
@@ -138,7 +138,7 @@ record DebeziumWriter(
     }
 
     /** Reads a row, and makes the batch depend on it. Returns null if it is absent. */
-    private static @Nullable Revision expectCurrent(Operation.Put row, Moment moment, WriteBatch batch)
+    private static @Nullable Revision expectCurrent(Operation.Put row, StoreSnapshot moment, WriteBatch batch)
             throws IOException {
         Entry entry = moment.get(row.table(), row.key(), EntryDetail.VALUE);
         if (entry == null) {

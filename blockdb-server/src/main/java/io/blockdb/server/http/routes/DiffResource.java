@@ -19,11 +19,11 @@ import io.blockdb.service.ActivityRequest;
 import io.blockdb.service.ActivityResult;
 import io.blockdb.service.DiffCursor;
 import io.blockdb.service.DiffResult;
-import io.blockdb.service.Moment;
 import io.blockdb.service.ReadNotes;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.service.Recording;
 import io.blockdb.service.SearchNotes;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.service.Task;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
@@ -101,7 +101,7 @@ record DiffResource(LedgerResolver targets, SnapshotRead reading) {
     }
 
     /** A warning if the table does not exist. Its empty list would otherwise pass for an all-clear. */
-    private static List<String> unknownTable(Moment moment, TableName table) throws IOException {
+    private static List<String> unknownTable(StoreSnapshot moment, TableName table) throws IOException {
         boolean exists = table.isSystem()
                 || table.equals(TableName.DEFAULT)
                 || moment.tables(false).stream()

@@ -19,9 +19,9 @@ import io.blockdb.server.proofs.LedgerTarget;
 import io.blockdb.service.Deadline;
 import io.blockdb.service.EntryDetail;
 import io.blockdb.service.ErrorCode;
-import io.blockdb.service.Moment;
 import io.blockdb.service.ReadNotes;
 import io.blockdb.service.SearchResultPage;
+import io.blockdb.service.StoreSnapshot;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
 import java.io.IOException;
@@ -98,7 +98,7 @@ record FindResource(LedgerResolver targets, SnapshotRead reading, Duration timeo
         }
     }
 
-    private static SearchResultPage search(Moment moment, Query query, EntryDetail detail, Deadline deadline)
+    private static SearchResultPage search(StoreSnapshot moment, Query query, EntryDetail detail, Deadline deadline)
             throws IOException {
         try {
             return moment.find(query, detail, deadline);

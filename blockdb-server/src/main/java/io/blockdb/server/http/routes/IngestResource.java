@@ -25,8 +25,8 @@ import io.blockdb.server.security.GuardedStore;
 import io.blockdb.service.Deadline;
 import io.blockdb.service.ErrorCode;
 import io.blockdb.service.MemoryBudget;
-import io.blockdb.service.Moment;
 import io.blockdb.service.ReadPoint;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.service.Task;
 import io.blockdb.text.CountFormat;
 import io.javalin.http.Context;
@@ -204,7 +204,7 @@ record IngestResource(Executor answers, ServerConfig config, Duration timeout, M
             return known;
         }
         return Task.await(store.read(ReadPoint.NOW)).tables(false).stream()
-                .map(Moment.Table::info)
+                .map(StoreSnapshot.Table::info)
                 .filter(info -> info.name().equals(table))
                 .findAny()
                 .orElse(null);

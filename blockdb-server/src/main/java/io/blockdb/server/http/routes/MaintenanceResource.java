@@ -33,8 +33,8 @@ import io.blockdb.service.EntryDetail;
 import io.blockdb.service.ErasedRecord;
 import io.blockdb.service.ErasedValue;
 import io.blockdb.service.KeyChange;
-import io.blockdb.service.Moment;
 import io.blockdb.service.ReadPoint;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.service.Task;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
@@ -116,7 +116,7 @@ record MaintenanceResource(
         }
 
         /** This brings the replica up to date, also with a transaction that has just written the key. */
-        Moment now(LedgerTarget target) throws IOException {
+        StoreSnapshot now(LedgerTarget target) throws IOException {
             return Task.await(target.store().read(ReadPoint.NOW.only(table, key)));
         }
     }
@@ -126,7 +126,7 @@ record MaintenanceResource(
         Request request = Request.of(body);
         long named = body.number("sequence_number", -1);
         targets.key(asked, request.table, request.key, (ctx, target) -> {
-            Moment now = request.now(target);
+            StoreSnapshot now = request.now(target);
             Entry newest = named < 0 ? now.get(request.table, request.key, EntryDetail.VALUE) : null;
             if (named < 0 && newest == null) {
                 throw EntryJson.notFound(request.key);
@@ -149,7 +149,7 @@ record MaintenanceResource(
         Request request = Request.of(body);
         RevisionScope scope = RevisionScope.parse(InputSanitizer.text(body.requiredText("revisions")));
         targets.key(asked, request.table, request.key, (ctx, target) -> {
-            Moment unused = request.now(target);
+            StoreSnapshot unused = request.now(target);
             ErasedRecord done = maintenance
                     .of(target)
                     .eraseRevisions(

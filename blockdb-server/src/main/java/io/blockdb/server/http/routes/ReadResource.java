@@ -24,9 +24,9 @@ import io.blockdb.server.proofs.ProofService;
 import io.blockdb.service.Consistency;
 import io.blockdb.service.Entry;
 import io.blockdb.service.EntryDetail;
-import io.blockdb.service.Moment;
 import io.blockdb.service.ReadNotes;
 import io.blockdb.service.ReadPoint;
+import io.blockdb.service.StoreSnapshot;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
 import java.io.IOException;
@@ -145,7 +145,7 @@ record ReadResource(LedgerResolver targets, SnapshotRead reading, ProofService p
         long first = from == null ? start : PaginationCursor.parse(from, ledger).nextRevision(reverse);
         long bytesMax = config.get(LimitSettings.PAGE_SIZE);
         reading.key(ctx, target, table, key, moment -> {
-            Moment.History page = reverse
+            StoreSnapshot.History page = reverse
                     ? moment.reversedHistory(table, key, first, limit, bytesMax)
                     : moment.history(table, key, first, limit, bytesMax);
             // This member has just become as current as was asked.

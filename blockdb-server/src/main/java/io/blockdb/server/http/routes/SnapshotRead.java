@@ -18,9 +18,9 @@ import io.blockdb.service.Consistency;
 import io.blockdb.service.Cut;
 import io.blockdb.service.DatedCut;
 import io.blockdb.service.EntryDetail;
-import io.blockdb.service.Moment;
 import io.blockdb.service.NoSuchMomentException;
 import io.blockdb.service.ReadPoint;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.service.Task;
 import io.javalin.http.Context;
 import java.io.IOException;
@@ -53,7 +53,7 @@ final class SnapshotRead {
      * @param ledger the id of the first ledger
      * @param position where the page begins; null if it is the first one
      */
-    record Page(ReadPoint asked, Moment moment, String ledger, byte @Nullable [] position, long expiryCode) {
+    record Page(ReadPoint asked, StoreSnapshot moment, String ledger, byte @Nullable [] position, long expiryCode) {
         /** Writes which state the page shows. */
         void writeHead(JsonGenerator json) throws IOException {
             Cut cut = moment.cut();
@@ -174,7 +174,7 @@ final class SnapshotRead {
     }
 
     /** Reads one key. */
-    void key(Context ctx, LedgerTarget target, TableName table, byte[] key, HttpReplies.Reply<Moment> read)
+    void key(Context ctx, LedgerTarget target, TableName table, byte[] key, HttpReplies.Reply<StoreSnapshot> read)
             throws IOException {
         at(ctx, target, asked(ctx, target, true).only(table, key), read);
     }
@@ -193,7 +193,7 @@ final class SnapshotRead {
             pageAt(ctx, target, asked(ctx, target, false), cursor.position(), read);
             return;
         }
-        CompletableFuture<Moment> moment = target.store()
+        CompletableFuture<StoreSnapshot> moment = target.store()
                 .read(current(ctx).resumed(cursor.cut(), cursor.expiry()))
                 .exceptionallyCompose(failure -> CompletableFuture.failedFuture(
                         Task.cause(failure) instanceof NoSuchMomentException ? PaginationCursor.bad() : failure));
@@ -222,13 +222,16 @@ final class SnapshotRead {
     }
 
     /** Reads at a moment. */
-    void at(Context ctx, LedgerTarget target, ReadPoint at, HttpReplies.Reply<Moment> read) throws IOException {
+    void at(Context ctx, LedgerTarget target, ReadPoint at, HttpReplies.Reply<StoreSnapshot> read) throws IOException {
         answer(ctx, target, target.store().read(at), read);
     }
 
     /** The response names this member and its height. */
     private void answer(
-            Context ctx, LedgerTarget target, CompletableFuture<Moment> moment, HttpReplies.Reply<Moment> read)
+            Context ctx,
+            LedgerTarget target,
+            CompletableFuture<StoreSnapshot> moment,
+            HttpReplies.Reply<StoreSnapshot> read)
             throws IOException {
         HttpReplies.when(ctx, moment, fixed -> {
             ctx.header(HttpForwarder.NODE, node.nodeId());

@@ -21,7 +21,7 @@ import io.blockdb.server.http.json.JsonBody;
 import io.blockdb.server.http.json.NameValidator;
 import io.blockdb.server.proofs.LedgerTarget;
 import io.blockdb.server.security.GuardedStore;
-import io.blockdb.service.Moment;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.service.TableDefinitions;
 import io.javalin.http.Context;
 import io.javalin.http.Handler;
@@ -71,7 +71,7 @@ record TableResource(LedgerResolver targets, SnapshotRead reading) {
                         json.writeBooleanField("implicit_tables", false);
                     }
                     json.writeArrayFieldStart("tables");
-                    for (Moment.Table table : page.moment().tables(sizes)) {
+                    for (StoreSnapshot.Table table : page.moment().tables(sizes)) {
                         TableInfo info = table.info();
                         json.writeStartObject();
                         table(json, info.name(), info.policy(), info.erasable(), table.retention(), table.proved());

@@ -30,10 +30,10 @@ import io.blockdb.server.security.ForbiddenException;
 import io.blockdb.server.security.GuardedStore;
 import io.blockdb.service.Entry;
 import io.blockdb.service.EntryDetail;
-import io.blockdb.service.Moment;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.service.ScanCursor;
 import io.blockdb.service.StoreScan;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.service.Task;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
@@ -233,7 +233,7 @@ public final class TableRoutes {
 
     /** The keys of a table, in parts. Between them, nothing is held open. */
     private static final class Listing implements StreamingJsonResponse.Items {
-        private final Moment moment;
+        private final StoreSnapshot moment;
         private final TableName table;
         private final EntryDetail detail;
         private final Item item;
@@ -242,7 +242,7 @@ public final class TableRoutes {
         /** About how many keys fill a part. */
         private int expected = StoreScan.MANY;
 
-        Listing(Moment moment, TableName table, EntryDetail detail, Item item) {
+        Listing(StoreSnapshot moment, TableName table, EntryDetail detail, Item item) {
             this.moment = moment;
             this.table = table;
             this.detail = detail;

@@ -2,7 +2,7 @@ package io.blockdb.server.http.routes;
 
 import io.blockdb.base.TableName;
 import io.blockdb.server.feed.Feed;
-import io.blockdb.server.feed.FeedRights;
+import io.blockdb.server.feed.FeedPermissions;
 import io.blockdb.server.feed.SseFormat;
 import io.blockdb.server.feed.WatchFilter;
 import io.blockdb.server.feed.WatchParameters;
@@ -72,7 +72,7 @@ public record WatchResource(Feed feed) {
     private void answer(Context ctx, WatchFilter selection, boolean values, long from) throws IOException {
         WatchParameters asked = new WatchParameters(
                 selection,
-                FeedRights.of(HttpArguments.guard(ctx), selection, values),
+                FeedPermissions.of(HttpArguments.guard(ctx), selection, values),
                 HttpArguments.encoding(ctx) == JsonByteEncoding.BASE64 ? SseFormat.BASE64 : SseFormat.TEXT,
                 from,
                 lastEventId(ctx));

@@ -15,9 +15,9 @@ import io.blockdb.postgres.rows.ChangeStream;
 import io.blockdb.postgres.setup.FollowSetup;
 import io.blockdb.postgres.setup.Prerequisites;
 import io.blockdb.postgres.setup.TableAdmission;
-import io.blockdb.postgres.setup.TriggerUpkeep;
+import io.blockdb.postgres.setup.TriggerMaintenance;
+import io.blockdb.postgres.source.ConnectorName;
 import io.blockdb.postgres.source.FollowException;
-import io.blockdb.postgres.source.FollowerName;
 import io.blockdb.postgres.source.Interval;
 import io.blockdb.postgres.source.Publication;
 import io.blockdb.postgres.source.Source;
@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * Drives one follower: it sets up, streams changes, and lets the comparisons work between transactions. After a failure it
  * forgets all that is in memory, and starts again from the ledger's position.
  */
-public final class Follower {
+public final class Connector {
 
     private static final long POLL_MILLIS = 100;
     private static final Duration QUEUE_TIME = Duration.ofMillis(50);
@@ -48,7 +48,7 @@ public final class Follower {
     private final boolean once;
     private final boolean failover;
     private final FollowProgress progress;
-    private final TriggerUpkeep triggers;
+    private final TriggerMaintenance triggers;
 
     /** Whether a write has met a record that it did not expect. After one reused key of an event, more are likely. */
     private boolean overtaken;
@@ -64,7 +64,7 @@ public final class Follower {
 
     private volatile boolean stopping;
 
-    public Follower(
+    public Connector(
             LedgerServer server,
             Selection selection,
             boolean once,
@@ -77,10 +77,10 @@ public final class Follower {
         this.repair = repair;
         this.failover = failover;
         this.progress = progress;
-        triggers = new TriggerUpkeep(selection, progress);
+        triggers = new TriggerMaintenance(selection, progress);
     }
 
-    public void run(PostgresUrl url, @Nullable FollowerName name) throws IOException, SQLException {
+    public void run(PostgresUrl url, @Nullable ConnectorName name) throws IOException, SQLException {
         for (; ; progress.pause(1_000)) {
             try (Source source = new Source(url, name)) {
                 progress.await(
@@ -188,9 +188,9 @@ public final class Follower {
                         source.requireSlot(slot, writer.position().lsn()),
                         Long.MAX_VALUE)) {
             started = true;
-            StreamUpkeep upkeep = admission == null
+            StreamMaintenance upkeep = admission == null
                     ? null
-                    : new StreamUpkeep(source, writer, watcher, comparisons, clock, admission, triggers, once);
+                    : new StreamMaintenance(source, writer, watcher, comparisons, clock, admission, triggers, once);
             Interval queueing = new Interval(QUEUE_TIME);
             for (boolean done = false; !done; ) {
                 if (!assembler.advance(stream, writer.hasQueued() ? 0 : POLL_MILLIS) || queueing.isDue()) {

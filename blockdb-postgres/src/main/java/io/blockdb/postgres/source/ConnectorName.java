@@ -5,20 +5,20 @@ import io.blockdb.text.UsageException;
 import java.util.Locale;
 
 /** The name of a follower, from which its slot, its publication and its own tables get theirs. */
-public record FollowerName(String text) {
+public record ConnectorName(String text) {
 
     public static final String POSITION_SUFFIX = "_position";
     private static final int LENGTH_MAX = 50;
 
-    public FollowerName {
+    public ConnectorName {
         if (!text.matches("[a-z0-9][a-z0-9_]*") || text.length() > LENGTH_MAX) {
             throw new UsageException("--name: expected up to " + LENGTH_MAX
                     + " small letters, digits and _, with no _ at the start; found '" + text + "'");
         }
     }
 
-    public static FollowerName ofDatabase(String database) {
-        return new FollowerName(database.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9]", "_"));
+    public static ConnectorName ofDatabase(String database) {
+        return new ConnectorName(database.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9]", "_"));
     }
 
     /** The name of both the slot and the publication. It needs no quotes. */

@@ -17,7 +17,7 @@ import java.util.List;
  *
  * <p>Threading: one thread at a time.
  */
-public final class TriggerUpkeep {
+public final class TriggerMaintenance {
 
     private final boolean asked;
     private final FollowProgress progress;
@@ -26,7 +26,7 @@ public final class TriggerUpkeep {
     /** Whether all triggers have been in order once. Whoever disables one after that has a reason, such as a bulk load. */
     private boolean completed;
 
-    public TriggerUpkeep(Selection selection, FollowProgress progress) {
+    public TriggerMaintenance(Selection selection, FollowProgress progress) {
         asked = selection.options().contains(FollowOption.AUTHORS);
         this.progress = progress;
     }

@@ -26,7 +26,7 @@ import java.util.Objects;
  *
  * <p>Threading: any thread; only one at a time may write.
  */
-public final class TheftFiles {
+public final class CompromisedKeyFiles {
     private static final String ENDING = ".stolen";
     private static final String TEMPORARY = ".tmp";
 
@@ -36,7 +36,7 @@ public final class TheftFiles {
     private final Options options;
     private final FileSystem fileSystem;
 
-    public TheftFiles(Options options) {
+    public CompromisedKeyFiles(Options options) {
         this.options = options;
         this.fileSystem = options.environment().fileSystem();
     }
@@ -110,7 +110,8 @@ public final class TheftFiles {
             BreaksFile.add(
                     fileSystem,
                     directory,
-                    KeyThefts.entry(keyId, end, options.environment().clock().micros(), ""));
+                    CompromisedKeys.entry(
+                            keyId, end, options.environment().clock().micros(), ""));
         }
     }
 }

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threading: any thread.
  */
-public final class KeyThefts {
+public final class CompromisedKeys {
     private final Ledger ledger;
     private final Source breaks;
 
@@ -31,7 +31,7 @@ public final class KeyThefts {
         List<Break> all() throws IOException;
     }
 
-    public KeyThefts(Ledger ledger, Source breaks) {
+    public CompromisedKeys(Ledger ledger, Source breaks) {
         this.ledger = ledger;
         this.breaks = breaks;
     }

@@ -16,21 +16,21 @@ import java.util.List;
  * @param audits whether the user may read the system tables
  * @param grants whether the user may grant roles. A server without authentication lets nobody do that
  */
-public record Rights(boolean admin, boolean audits, boolean grants) {
+public record Permissions(boolean admin, boolean audits, boolean grants) {
     /** The rights of a user who has opened the data directory. */
-    static final Rights ALL = new Rights(true, true, true);
+    static final Permissions ALL = new Permissions(true, true, true);
 
-    public static Rights of(Database db) throws IOException {
+    public static Permissions of(Database db) throws IOException {
         if (!(db instanceof RemoteDatabase server)) {
             return ALL;
         }
         return server.execute(AdminCalls.report("/api/v1/auth/whoami").map(caller -> {
             if (!caller.isTrue("auth_enabled")) {
-                return new Rights(true, true, false);
+                return new Permissions(true, true, false);
             }
-            List<String> roles = caller.objectsIfAny("grants", Rights::role);
+            List<String> roles = caller.objectsIfAny("grants", Permissions::role);
             boolean admin = roles.contains(Role.ADMIN.toString());
-            return new Rights(admin, admin || roles.contains(Role.AUDITOR.toString()), admin);
+            return new Permissions(admin, admin || roles.contains(Role.AUDITOR.toString()), admin);
         }));
     }
 
@@ -39,7 +39,7 @@ public record Rights(boolean admin, boolean audits, boolean grants) {
     }
 
     /** Returns these rights if they are those of an admin. */
-    public Rights requireAdmin() throws NotAllowedException {
+    public Permissions requireAdmin() throws NotAllowedException {
         if (!admin) {
             throw new NotAllowedException("--definitions requires the role admin; nothing was written");
         }

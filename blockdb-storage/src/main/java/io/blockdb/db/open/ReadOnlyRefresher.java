@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threading: any thread, while others read.
  */
-final class ReadOnlyFollower implements LedgerState.Refresher {
+final class ReadOnlyRefresher implements LedgerState.Refresher {
     private final Supplier<LsmIndex> emptyIndexes;
     private final DataDirectory directory;
     private final Options options;
@@ -53,7 +53,7 @@ final class ReadOnlyFollower implements LedgerState.Refresher {
      * @param options fitted to the heap
      * @param indexed the end of the blocks in the index, or null if there are none
      */
-    ReadOnlyFollower(
+    ReadOnlyRefresher(
             Supplier<LsmIndex> emptyIndexes,
             DataDirectory directory,
             Options options,

@@ -12,7 +12,7 @@ import java.io.IOException;
  * <p>Threading: any thread.
  */
 @FunctionalInterface
-public interface FeedRights {
+public interface FeedPermissions {
     /** How much of an entry a watcher may see. */
     enum EntryVisibility {
         /** Nothing, not even that it exists. */
@@ -29,7 +29,7 @@ public interface FeedRights {
      * @param values whether it wants values
      * @throws ForbiddenException if it may see nothing of a table that it names
      */
-    static FeedRights of(AccessGuard guard, WatchFilter selection, boolean values) {
+    static FeedPermissions of(AccessGuard guard, WatchFilter selection, boolean values) {
         TableName only = selection.table();
         if (!guard.caller().mayAudit()) {
             selection.named().forEach(guard.caller()::requireRead);
@@ -43,7 +43,7 @@ public interface FeedRights {
         } else {
             guard.logRead("watch", only, prefix == null ? KeyRange.all() : KeyRange.prefix(prefix));
         }
-        return new CallerFeedRights(guard, selection.named(), values);
+        return new CallerFeedPermissions(guard, selection.named(), values);
     }
 
     /** How much the watcher may see of the entries in a table. */

@@ -12,11 +12,11 @@ import io.blockdb.service.Cut;
 import io.blockdb.service.DiffResult;
 import io.blockdb.service.Entry;
 import io.blockdb.service.EntryDetail;
-import io.blockdb.service.Moment;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.service.ScanCursor;
 import io.blockdb.service.SearchResultPage;
 import io.blockdb.service.StoreScan;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.service.Tx;
 import java.io.IOException;
 import java.util.List;
@@ -24,7 +24,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** The database as an open transaction sees it. Histories, changes and tables are those outside of it. */
-record TransactionMoment(Moment outside, Tx transaction) implements Moment {
+record TransactionSnapshot(StoreSnapshot outside, Tx transaction) implements StoreSnapshot {
     @Override
     public Cut cut() throws IOException {
         return outside.cut();

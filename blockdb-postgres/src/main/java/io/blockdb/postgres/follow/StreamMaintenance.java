@@ -6,7 +6,7 @@ import io.blockdb.postgres.ledger.LedgerWriter;
 import io.blockdb.postgres.records.Position;
 import io.blockdb.postgres.setup.FollowSetup;
 import io.blockdb.postgres.setup.TableAdmission;
-import io.blockdb.postgres.setup.TriggerUpkeep;
+import io.blockdb.postgres.setup.TriggerMaintenance;
 import io.blockdb.postgres.source.Interval;
 import io.blockdb.postgres.source.Source;
 import java.io.IOException;
@@ -18,7 +18,7 @@ import java.sql.SQLException;
  *
  * <p>Threading: one thread at a time.
  */
-final class StreamUpkeep {
+final class StreamMaintenance {
 
     private final Source source;
     private final LedgerWriter writer;
@@ -26,7 +26,7 @@ final class StreamUpkeep {
     private final Comparisons comparisons;
     private final SourceClock clock;
     private final TableAdmission admission;
-    private final TriggerUpkeep triggers;
+    private final TriggerMaintenance triggers;
     private final boolean once;
     private final Interval catalog = new Interval(Position.CATALOG_PERIOD);
 
@@ -40,14 +40,14 @@ final class StreamUpkeep {
     private boolean stopped;
 
     /** @param once whether the work ends when no comparison can go on */
-    StreamUpkeep(
+    StreamMaintenance(
             Source source,
             LedgerWriter writer,
             MigrationWatcher watcher,
             Comparisons comparisons,
             SourceClock clock,
             TableAdmission admission,
-            TriggerUpkeep triggers,
+            TriggerMaintenance triggers,
             boolean once) {
         this.source = source;
         this.writer = writer;

@@ -18,7 +18,7 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 /** The file in which {@code key save} keeps a theft. */
-class TheftFilesTest {
+class CompromisedKeyFilesTest {
     private static final Path FOLDER = Path.of("/saved");
     private static final VerifierKey KEY = SigningKey.of(new byte[SigningKey.SEED_LENGTH])
             .verifierKey(new Origin("books", LedgerId.of(new byte[LedgerId.LENGTH])));
@@ -40,7 +40,7 @@ class TheftFilesTest {
                 assertTrue(disk.crashed(), e::toString);
             }
             for (MemoryFileSystem.UnsyncedPolicy policy : MemoryFileSystem.UnsyncedPolicy.values()) {
-                TheftFiles after = files(disk.crashClone(policy, random));
+                CompromisedKeyFiles after = files(disk.crashClone(policy, random));
                 KeyEnd found = after.read(FOLDER).get(0).end();
                 assertTrue(EARLY.equals(found) || (!done && LATE.equals(found)), "step " + step);
                 after.write(FOLDER, KEY, EARLY);
@@ -50,8 +50,8 @@ class TheftFilesTest {
         }
     }
 
-    private static TheftFiles files(MemoryFileSystem disk) {
-        return new TheftFiles(
+    private static CompromisedKeyFiles files(MemoryFileSystem disk) {
+        return new CompromisedKeyFiles(
                 Options.defaults().withEnvironment(Environment.system().withFileSystem(disk)));
     }
 }

@@ -11,7 +11,7 @@ import java.util.List;
  *
  * <p>Threading: one thread at a time.
  */
-final class DamageCollector {
+final class CorruptionCollector {
     /** The most failures in a report. Further ones are only counted. */
     static final int MAX = 1000;
 
@@ -37,7 +37,7 @@ final class DamageCollector {
     }
 
     /** Adds the findings of another collector. */
-    void addAll(DamageCollector other) {
+    void addAll(CorruptionCollector other) {
         other.failures.forEach(this::add);
         other.notes.forEach(this::note);
         omitted += other.omitted;

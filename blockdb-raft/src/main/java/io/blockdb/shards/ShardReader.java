@@ -26,7 +26,8 @@ import org.jspecify.annotations.Nullable;
  * The reads of one shard. Every call can be repeated. Without a cut, a read sees every write that was acknowledged before
  * it.
  */
-interface Source {
+@Calls.ReleasedAs("Source")
+interface ShardReader {
     /** In place of a time: the newest block. */
     long NOW = -1;
 

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>The row is unknown. The change is marked.
  * </ul>
  */
-record RowJudge(MigrationWatcher watcher, RowStore store, Supplier<Stream<RowKey>> upcoming) {
+record PreviousVersionCheck(MigrationWatcher watcher, RowStore store, Supplier<Stream<RowKey>> upcoming) {
 
     /**
      * What must happen before a change is written.

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threading: one thread at a time.
  */
-public interface Moment {
+public interface StoreSnapshot {
     /** The newest visible block of each ledger. */
     Cut cut() throws IOException;
 

@@ -25,12 +25,12 @@ import io.blockdb.service.DiffResult;
 import io.blockdb.service.Entry;
 import io.blockdb.service.EntryDetail;
 import io.blockdb.service.ErrorCode;
-import io.blockdb.service.Moment;
 import io.blockdb.service.NoSuchMomentException;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.service.ScanCursor;
 import io.blockdb.service.SearchResultPage;
 import io.blockdb.service.StoreScan;
+import io.blockdb.service.StoreSnapshot;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -49,7 +49,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threading: one thread at a time.
  */
-final class RemoteMoment implements Moment {
+final class RemoteSnapshot implements StoreSnapshot {
     private static final int FIRST_PAGE = 100;
 
     /** Each revision may have a value of 4 MiB. */
@@ -64,17 +64,17 @@ final class RemoteMoment implements Moment {
     /** What was asked for. A list of changes fixes its time too. */
     private ReadPoint point;
 
-    private RemoteMoment(RemoteStore store, @Nullable LedgerId ledger, ReadPoint point) {
+    private RemoteSnapshot(RemoteStore store, @Nullable LedgerId ledger, ReadPoint point) {
         this.store = store;
         this.ledger = ledger;
         this.cut = point.cut();
         this.point = point;
     }
 
-    static RemoteMoment of(RemoteStore store, @Nullable LedgerId ledger, ReadPoint at) throws IOException {
+    static RemoteSnapshot of(RemoteStore store, @Nullable LedgerId ledger, ReadPoint at) throws IOException {
         Cut cut = at.cut();
         Long micros = at.micros();
-        RemoteMoment moment = new RemoteMoment(store, ledger, at);
+        RemoteSnapshot moment = new RemoteSnapshot(store, ledger, at);
         if (cut == null && micros != null) {
             moment.cut = moment.execute(EntryCalls.tables(TimeText.of(micros), false))
                     .cut();

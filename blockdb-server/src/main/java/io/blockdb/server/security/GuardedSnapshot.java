@@ -14,12 +14,12 @@ import io.blockdb.service.Cut;
 import io.blockdb.service.DiffResult;
 import io.blockdb.service.Entry;
 import io.blockdb.service.EntryDetail;
-import io.blockdb.service.Moment;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.service.ReceiptRights;
 import io.blockdb.service.ScanCursor;
 import io.blockdb.service.SearchResultPage;
 import io.blockdb.service.StoreScan;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.service.Task;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param caller with the rights that held when the moment was fixed
  */
-record GuardedMoment(Moment moment, Caller caller, AccessGuard guard) implements Moment {
+record GuardedSnapshot(StoreSnapshot moment, Caller caller, AccessGuard guard) implements StoreSnapshot {
     private static final TableName HOLDS = TableName.of("_holds");
 
     private static boolean mayName(Caller caller, String author) {

@@ -47,11 +47,11 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@link Source} on a replica of this server.
+ * A {@link ShardReader} on a replica of this server.
  *
  * <p>Threading: any thread.
  */
-record LocalSource(LocalParticipant replica) implements Source {
+record LocalShardReader(LocalParticipant replica) implements ShardReader {
     /** Larger values are fetched one at a time, so that a listing of many shards takes little memory. */
     private static final int VALUE_BYTES_MAX = 16 << 10;
 
@@ -106,7 +106,7 @@ record LocalSource(LocalParticipant replica) implements Source {
         NavigableMap<byte[], Snapshot> late = new TreeMap<>(Arrays::compareUnsigned);
         if (cut == null) {
             replica.awaitCurrent();
-            replica.endIfDecided(replica.writing(read, database().snapshot()));
+            replica.resolveIfDecided(replica.writing(read, database().snapshot()));
             return new Moment(database().snapshot(), late, Set.of());
         }
         Snapshot base = snapshot(cut);
@@ -123,7 +123,7 @@ record LocalSource(LocalParticipant replica) implements Source {
     /** The parts that are open in a cut which has their commit, and write something that is read. All are finished now. */
     private List<OpenPart> lateParts(Footprint read, Snapshot base, Cut cut) throws IOException {
         List<OpenPart> parts = replica.writing(read, base);
-        List<Optional<OutcomeEntry>> decisions = replica.endIfDecided(parts);
+        List<Optional<OutcomeEntry>> decisions = replica.resolveIfDecided(parts);
         List<OpenPart> late = new ArrayList<>();
         for (int i = 0; i < parts.size(); i++) {
             OutcomeEntry decided = decisions.get(i).orElse(null);
@@ -179,7 +179,7 @@ record LocalSource(LocalParticipant replica) implements Source {
             read.addRead(table, key);
             newest = Math.max(newest, snapshot.newestSequence(table, key));
         }
-        boolean whole = replica.endIfDecided(replica.writing(read, snapshot)).stream()
+        boolean whole = replica.resolveIfDecided(replica.writing(read, snapshot)).stream()
                 .flatMap(Optional::stream)
                 .noneMatch(decided -> decided.outcome().committed());
         return new Stamp(snapshot.height(), newest, whole);

@@ -12,7 +12,7 @@ import java.util.Set;
  *
  * @param named the tables that the watcher has named
  */
-record CallerFeedRights(AccessGuard guard, Set<TableName> named, boolean wantsValues) implements FeedRights {
+record CallerFeedPermissions(AccessGuard guard, Set<TableName> named, boolean wantsValues) implements FeedPermissions {
     @Override
     public EntryVisibility of(TableName table) {
         Caller now;

@@ -20,13 +20,13 @@ import io.blockdb.service.DatedCut;
 import io.blockdb.service.DiffResult;
 import io.blockdb.service.Entry;
 import io.blockdb.service.EntryDetail;
-import io.blockdb.service.Moment;
 import io.blockdb.service.NoSuchMomentException;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.service.Replica;
 import io.blockdb.service.ScanCursor;
 import io.blockdb.service.SearchResultPage;
 import io.blockdb.service.StoreScan;
+import io.blockdb.service.StoreSnapshot;
 import io.blockdb.service.Task;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -44,11 +44,11 @@ import org.jspecify.annotations.Nullable;
  * @param at what was asked for
  * @param taken when it was asked for
  */
-record CutMoment(CrossShardReads reads, Replica first, Cut cut, ReadPoint at, long taken)
-        implements Moment, ActivityReader.Ledgers {
-    static CutMoment of(CrossShardReads reads, Replica first, ReadPoint at) throws IOException {
+record CrossShardSnapshot(CrossShardReads reads, Replica first, Cut cut, ReadPoint at, long taken)
+        implements StoreSnapshot, ActivityReader.Ledgers {
+    static CrossShardSnapshot of(CrossShardReads reads, Replica first, ReadPoint at) throws IOException {
         Cut cut = at.cut() == null && at.micros() != null ? existing(() -> reads.cutOf(at)) : reads.cutOf(at);
-        return new CutMoment(reads, first, cut, at, reads.now());
+        return new CrossShardSnapshot(reads, first, cut, at, reads.now());
     }
 
     /** The time that the cut stands for. */
@@ -81,7 +81,7 @@ record CutMoment(CrossShardReads reads, Replica first, Cut cut, ReadPoint at, lo
         if (block != null && !detail.has(EntryDetail.AUTHOR)) {
             return new Entry(revision, ledger, BlockRef.of(block), null);
         }
-        Source.Origin origin = reads.origin(revision.table(), revision.key(), revision.sequence());
+        ShardReader.Origin origin = reads.origin(revision.table(), revision.key(), revision.sequence());
         return new Entry(
                 revision,
                 ledger,
@@ -168,7 +168,7 @@ record CutMoment(CrossShardReads reads, Replica first, Cut cut, ReadPoint at, lo
 
             @Override
             public Entry entry() throws IOException {
-                return CutMoment.this.entry(scan.table(), Objects.requireNonNull(row), null, scan.detail());
+                return CrossShardSnapshot.this.entry(scan.table(), Objects.requireNonNull(row), null, scan.detail());
             }
 
             @Override
@@ -196,10 +196,10 @@ record CutMoment(CrossShardReads reads, Replica first, Cut cut, ReadPoint at, lo
 
     @Override
     public History history(TableName table, byte[] key, long from, int countMax, long bytesMax) throws IOException {
-        Source.HistoryRange span = new Source.HistoryRange(ofClients(table), key, from, countMax, bytesMax);
-        Source.History page = existing(() -> reads.history(span, cut));
+        ShardReader.HistoryRange span = new ShardReader.HistoryRange(ofClients(table), key, from, countMax, bytesMax);
+        ShardReader.History page = existing(() -> reads.history(span, cut));
         List<Entry> revisions = new ArrayList<>();
-        for (Source.HistoryRow past : page.revisions()) {
+        for (ShardReader.HistoryRow past : page.revisions()) {
             at.values().accept(past.row().leftOut());
             revisions.add(new Entry(
                     reads.revision(table, past.row()),
@@ -213,7 +213,8 @@ record CutMoment(CrossShardReads reads, Replica first, Cut cut, ReadPoint at, lo
     @Override
     public DiffResult diff(@Nullable ReadPoint from, DiffQuery query, Predicate<String> named) throws IOException {
         TableName table = ofClients(query.table());
-        CutMoment earlier = from == null ? null : from.isPresent() && at.isPresent() ? this : of(reads, first, from);
+        CrossShardSnapshot earlier =
+                from == null ? null : from.isPresent() && at.isPresent() ? this : of(reads, first, from);
         DatedCut start = earlier == null ? null : new DatedCut(earlier.cut, earlier.time());
         DatedCut end = new DatedCut(cut, time());
         LargeValues.Loader values = (key, value) -> entry(

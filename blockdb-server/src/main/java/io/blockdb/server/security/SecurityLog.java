@@ -11,7 +11,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Threading: any thread.
  */
-public final class AuditTrail {
+public final class SecurityLog {
     /** The name of the logger. */
     public static final String LOGGER = "io.blockdb.audit";
 

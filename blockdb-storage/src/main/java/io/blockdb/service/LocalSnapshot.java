@@ -25,8 +25,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** A snapshot of one ledger in this process. */
-record LocalMoment(Replica replica, BlockDb db, Snapshot snapshot, boolean isPresent)
-        implements Moment, ActivityReader.Ledgers {
+record LocalSnapshot(Replica replica, BlockDb db, Snapshot snapshot, boolean isPresent)
+        implements StoreSnapshot, ActivityReader.Ledgers {
     /** A revision of a database with as much as was asked for. */
     static Entry entry(Replica replica, BlockDb db, Revision revision, EntryDetail detail) throws IOException {
         long sequence = revision.sequence();
@@ -85,7 +85,7 @@ record LocalMoment(Replica replica, BlockDb db, Snapshot snapshot, boolean isPre
 
             @Override
             public Entry entry() throws IOException {
-                return LocalMoment.entry(replica, db, cursor.revision(), scan.detail());
+                return LocalSnapshot.entry(replica, db, cursor.revision(), scan.detail());
             }
 
             @Override

@@ -14,7 +14,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** {@code _format}: one key with the level of the rules that decide proposals. The level is only raised. */
-public final class LevelTable extends SystemTable {
+public final class FeatureVersionTable extends SystemTable {
     /** The highest level that this version implements. */
     public static final int LEVEL = 11;
 

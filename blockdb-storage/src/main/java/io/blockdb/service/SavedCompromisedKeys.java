@@ -3,8 +3,8 @@ package io.blockdb.service;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Options;
 import io.blockdb.db.format.Break;
-import io.blockdb.db.signing.KeyThefts;
-import io.blockdb.db.signing.TheftFiles;
+import io.blockdb.db.signing.CompromisedKeyFiles;
+import io.blockdb.db.signing.CompromisedKeys;
 import io.blockdb.proof.CheckpointVerifier.KeyEnd;
 import io.blockdb.proof.VerifierKey;
 import io.blockdb.proof.keys.KeyList;
@@ -23,12 +23,12 @@ import java.util.TreeMap;
  *
  * <p>Threading: immutable.
  */
-public final class SavedThefts {
-    private static final TheftFiles FILES = new TheftFiles(Options.defaults());
+public final class SavedCompromisedKeys {
+    private static final CompromisedKeyFiles FILES = new CompromisedKeyFiles(Options.defaults());
 
     private final Map<VerifierKey, KeyEnd> ends = new HashMap<>();
 
-    private SavedThefts(List<KeyList.Key> keys) {
+    private SavedCompromisedKeys(List<KeyList.Key> keys) {
         for (KeyList.Key each : keys) {
             KeyEnd end = each.end();
             if (end != null && end.stolen()) {
@@ -38,20 +38,20 @@ public final class SavedThefts {
     }
 
     /** The thefts that a key list names. */
-    public static SavedThefts of(KeyList list) {
-        return new SavedThefts(list.keys());
+    public static SavedCompromisedKeys of(KeyList list) {
+        return new SavedCompromisedKeys(list.keys());
     }
 
-    /** As {@link TheftFiles#read}, for the places of {@link SavedKeys#read}. */
-    public static SavedThefts read(List<Path> places) throws IOException {
+    /** As {@link CompromisedKeyFiles#read}, for the places of {@link SavedKeys#read}. */
+    public static SavedCompromisedKeys read(List<Path> places) throws IOException {
         List<KeyList.Key> keys = new ArrayList<>();
         for (Path place : places) {
             keys.addAll(FILES.read(place));
         }
-        return new SavedThefts(keys);
+        return new SavedCompromisedKeys(keys);
     }
 
-    /** As {@link TheftFiles#write}. */
+    /** As {@link CompromisedKeyFiles#write}. */
     public static Path saveTo(Path folder, VerifierKey key, KeyEnd end) throws IOException {
         return FILES.write(folder, key, end);
     }
@@ -61,7 +61,7 @@ public final class SavedThefts {
         return ends.containsKey(key);
     }
 
-    /** Stores the thefts that a ledger lacks, with {@link TheftFiles#storeInLedger}. Returns the ids of their keys. */
+    /** Stores the thefts that a ledger lacks, with {@link CompromisedKeyFiles#storeInLedger}. Returns the ids of their keys. */
     public Set<String> loadInto(Path directory) throws IOException {
         Map<String, KeyEnd> lacking = ends.isEmpty() ? Map.of() : lackingIn(directory);
         for (Map.Entry<String, KeyEnd> theft : lacking.entrySet()) {
@@ -78,7 +78,8 @@ public final class SavedThefts {
             ends.forEach((key, end) -> {
                 // After a restore, a key can end earlier than any of its breaks says.
                 boolean known = end.equals(effective.get(key.keyId()))
-                        || KeyThefts.of(key.keyId(), breaks).stream().anyMatch(theft -> theft.blocks() <= end.size());
+                        || CompromisedKeys.of(key.keyId(), breaks).stream()
+                                .anyMatch(theft -> theft.blocks() <= end.size());
                 if (!known
                         && Objects.equals(key.origin().ledgerId(), db.engine().ledgerId())) {
                     lacking.put(key.keyId(), end);

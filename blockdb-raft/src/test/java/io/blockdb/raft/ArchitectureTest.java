@@ -140,6 +140,6 @@ class ArchitectureTest extends ModuleRules {
 
     @Test
     void filesAreShort() throws IOException {
-        assertFilesAreShort("src/main", 600, line -> true);
+        assertFilesAreShort("src/main", 500, ModuleRules::isCode);
     }
 }

@@ -252,6 +252,7 @@ class ArchitectureTest extends ModuleRules {
 
     @Test
     void filesAreShort() throws IOException {
-        assertFilesAreShort("src", 600, line -> true);
+        assertFilesAreShort("src/main", 500, ModuleRules::isCode);
+        assertFilesAreShort("src/test", 600, line -> true);
     }
 }

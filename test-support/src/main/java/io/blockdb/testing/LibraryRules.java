@@ -132,11 +132,6 @@ public abstract class LibraryRules extends ModuleRules {
 
     @Test
     void filesAreShort() throws IOException {
-        assertFilesAreShort("src", LINES_OF_CODE_MAX, LibraryRules::isCode);
-    }
-
-    private static boolean isCode(String line) {
-        String text = line.strip();
-        return !text.isEmpty() && Stream.of("/*", "*", "//").noneMatch(text::startsWith);
+        assertFilesAreShort("src", LINES_OF_CODE_MAX, ModuleRules::isCode);
     }
 }

@@ -127,6 +127,12 @@ public abstract class ModuleRules {
         assertEquals(List.of(), tooLong, "files of more than " + linesMax + " lines");
     }
 
+    /** Whether a line is neither blank nor a comment. A limit on such lines does not discourage explanations. */
+    protected static boolean isCode(String line) {
+        String text = line.strip();
+        return !text.isEmpty() && Stream.of("/*", "*", "//").noneMatch(text::startsWith);
+    }
+
     private static List<Path> sources(String directory) throws IOException {
         try (Stream<Path> files = Files.walk(Path.of(directory))) {
             return files.filter(file -> file.toString().endsWith(".java")).toList();

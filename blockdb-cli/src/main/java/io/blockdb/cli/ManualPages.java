@@ -36,8 +36,8 @@ public final class ManualPages {
     /**
      * Writes the pages.
      *
-     * @param arguments the directory to write to, the version to name, and classes that supply the {@link CommandSpec}s of further
-     *     programs
+     * @param arguments the directory to write to, the version to name, and classes that supply the {@link CommandSpec}s
+     *     of further programs
      * @throws IOException if it cannot be written to
      * @throws ReflectiveOperationException if there is no such class
      */

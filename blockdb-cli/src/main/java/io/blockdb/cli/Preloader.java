@@ -11,8 +11,9 @@ import java.security.SecureRandom;
 import java.util.List;
 
 /**
- * Prepares slow parts of the JDK on another core, in the order in which a command needs them. A class-data archive cannot
- * hold these. It initializes no class of a command or of the engine, because two threads that do so can deadlock.
+ * Prepares slow parts of the JDK on another core, in the order in which a command needs them. A class-data archive
+ * cannot hold these. It initializes no class of a command or of the engine, because two threads that do so can
+ * deadlock.
  */
 final class Preloader implements Runnable {
     private final String[] arguments;

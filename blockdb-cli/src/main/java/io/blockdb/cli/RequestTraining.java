@@ -14,8 +14,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Runs a {@code get} or {@code put} with {@code --url}, so that {@code blockdb-cds} learns which classes a request loads. The request
- * goes to a port that this process opens itself, because any other port may belong to somebody else.
+ * Runs a {@code get} or {@code put} with {@code --url}, so that {@code blockdb-cds} learns which classes a request
+ * loads. The request goes to a port that this process opens itself, because any other port may belong to somebody else.
  */
 final class RequestTraining {
     /** An answer that fits both commands. */

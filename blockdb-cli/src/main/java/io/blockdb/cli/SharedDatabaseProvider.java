@@ -63,8 +63,8 @@ final class SharedDatabaseProvider implements DatabaseProvider, AutoCloseable {
     }
 
     /**
-     * Opens the database that the user has named, and shares it with all commands of a session. A transaction that is open
-     * at the end is rolled back.
+     * Opens the database that the user has named, and shares it with all commands of a session. A transaction that is
+     * open at the end is rolled back.
      *
      * @param watched whether to print a note if there is no database
      */

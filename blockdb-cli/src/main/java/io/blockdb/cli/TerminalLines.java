@@ -102,8 +102,8 @@ final class TerminalLines implements CommandLines, Confirmation.Prompter {
     }
 
     /**
-     * A statement that was sent before the question appeared comes from a script. It is no answer, and runs next. Neither is the
-     * script's end an answer, and its empty lines are skipped.
+     * A statement that was sent before the question appeared comes from a script. It is no answer, and runs next.
+     * Neither is the script's end an answer, and its empty lines are skipped.
      */
     @Override
     public @Nullable String answer(String question, Instant deadline) throws IOException {

@@ -45,8 +45,8 @@ import org.jspecify.annotations.Nullable;
  * What operators do with a server. Most of it needs the role {@code admin}. Reports are maps with the fields that the
  * server's {@code /docs} describes: strings, numbers, booleans, lists, and maps of them.
  *
- * <p>Adding a principal, creating a token, rotating a key, a backup, changing retention, releasing a hold and removing a member are not repeated once they may
- * have arrived. They then fail with an {@link OutcomeUnknownException}.
+ * <p>Adding a principal, creating a token, rotating a key, a backup, changing retention, releasing a hold and removing
+ * a member are not repeated once they may have arrived. They then fail with an {@link OutcomeUnknownException}.
  *
  * <p>Threading: any thread.
  */
@@ -166,7 +166,8 @@ public final class Admin {
     }
 
     /**
-     * Like {@link BlockDbClient#eraseRevisions}, with the report of {@link #erase}, and with the number of values that remain.
+     * Like {@link BlockDbClient#eraseRevisions}, with the report of {@link #erase}, and with the number of values that
+     * remain.
      *
      * @param wait how long the server waits for the members of its cluster
      */
@@ -177,7 +178,9 @@ public final class Admin {
                 .map(ResponseFields::asMap));
     }
 
-    /** The erasures of all ledgers, or only those whose bytes are not gone yet. {@link #scanErasures} needs less memory. */
+    /**
+     * The erasures of all ledgers, or only those whose bytes are not gone yet. {@link #scanErasures} needs less memory.
+     */
     public List<Erasure> erasures(boolean pendingOnly) {
         return StreamSupport.stream(scanErasures(pendingOnly).spliterator(), false)
                 .toList();
@@ -287,8 +290,8 @@ public final class Admin {
     }
 
     /**
-     * Adds the next key of the member that answers. The old key signs until {@link #rotateKey}, so that clients can get the
-     * new one first.
+     * Adds the next key of the member that answers. The old key signs until {@link #rotateKey}, so that clients can get
+     * the new one first.
      *
      * @param of the ledger, such as {@link Commit#ledgerId}
      */
@@ -369,7 +372,8 @@ public final class Admin {
     }
 
     /**
-     * Walks several listings, one after the other. The iterator of {@code Stream.flatMap} would load each of them whole.
+     * Walks several listings, one after the other. The iterator of {@code Stream.flatMap} would load each of them
+     * whole.
      *
      * <p>Threading: one thread at a time.
      */

@@ -4,8 +4,8 @@ import io.blockdb.proof.ProvedRevision;
 import java.util.Optional;
 
 /**
- * The rows of a verified or proved read. Each row is checked before it is handed out. A list is fetched as it is needed,
- * so its iterator can throw {@link BlockDbClientException}s too. All iterators share one position.
+ * The rows of a verified or proved read. Each row is checked before it is handed out. A list is fetched as it is
+ * needed, so its iterator can throw {@link BlockDbClientException}s too. All iterators share one position.
  *
  * <p>Only a history has deletions and expired revisions. This machine's clock decides what has expired.
  *

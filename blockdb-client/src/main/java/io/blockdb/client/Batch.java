@@ -105,7 +105,8 @@ public final class Batch {
     }
 
     /**
-     * Records an end user in each entry, beside the caller. A batch with an earlier idempotency key must repeat both texts.
+     * Records an end user in each entry, beside the caller. A batch with an earlier idempotency key must repeat both
+     * texts.
      *
      * @param reference such as the number of a ticket, or null
      * @throws IllegalArgumentException if {@link Author#onBehalfOf} refuses a text

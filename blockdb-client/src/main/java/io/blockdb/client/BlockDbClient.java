@@ -55,9 +55,9 @@ import org.jspecify.annotations.Nullable;
  * {@link BlockDbClientBuilder#retryFor} allows, with another server if there are several. No write happens twice. If a
  * write may have been carried out but no answer confirms it, the call fails with {@link OutcomeUnknownException}.
  *
- * <p><b>Proofs.</b> With the ledger's verifier keys, {@link #verified}, {@link #proved} and the methods that follow them
- * check what the server returns, and remember the newest checkpoint. One that does not continue it is rejected, whoever
- * signed it: {@link LedgerConflictException} carries both. The results of all other methods are not proved.
+ * <p><b>Proofs.</b> With the ledger's verifier keys, {@link #verified}, {@link #proved} and the methods that follow
+ * them check what the server returns, and remember the newest checkpoint. One that does not continue it is rejected,
+ * whoever signed it: {@link LedgerConflictException} carries both. The results of all other methods are not proved.
  *
  * <p><b>Warnings.</b> A read of the past leaves out records that have expired since, and the ledger may have recording
  * gaps. The client reports both to {@link BlockDbClientBuilder#onWarning}, by default to the log.
@@ -170,11 +170,12 @@ public final class BlockDbClient implements AutoCloseable {
     }
 
     /**
-     * Erases the value of one entry permanently. Every proof stays valid. The server's warnings of other copies go to the
-     * {@link System.Logger}, and {@link Admin#erase} returns them.
+     * Erases the value of one entry permanently. Every proof stays valid. The server's warnings of other copies go to
+     * the {@link System.Logger}, and {@link Admin#erase} returns them.
      *
      * @param sequence sequence number of the entry, as {@link #history} returns it
-     * @param reason stays in the ledger permanently. Readers can test a guess at it, so give a ticket number, and no facts
+     * @param reason stays in the ledger permanently. Readers can test a guess at it, so give a ticket number, and no
+     *     facts
      * @return sequence number of the entry that records the erasure
      * @throws RefusedException if there is no such entry, or its table was not erasable when it was written
      */
@@ -188,13 +189,14 @@ public final class BlockDbClient implements AutoCloseable {
     }
 
     /**
-     * Erases the values of all revisions of a key, or of all but the newest. If one of them cannot be erased, none is. What is
-     * written meanwhile stays. After a failure, repeat the call: it erases what is left, and what was written since.
+     * Erases the values of all revisions of a key, or of all but the newest. If one of them cannot be erased, none is.
+     * What is written meanwhile stays. After a failure, repeat the call: it erases what is left, and what was written
+     * since.
      *
      * @param reason the reason, which is stored in the ledger permanently
      * @return how many values the last attempt has erased. {@link Admin#eraseRevisions} reports more
-     * @throws RefusedException if the key has no revision, if a value is protected or was written while its table was not
-     *     erasable, or if the server runs release 0.3.0 or an older one
+     * @throws RefusedException if the key has no revision, if a value is protected or was written while its table was
+     *     not erasable, or if the server runs release 0.3.0 or an older one
      */
     public long eraseRevisions(Key key, RevisionScope scope, String reason) {
         return eraseRevisions(key, scope, reason, Author.NONE);
@@ -293,7 +295,8 @@ public final class BlockDbClient implements AutoCloseable {
     /**
      * The newest value of a key; empty if it is absent.
      *
-     * @throws RefusedException if the value was erased ({@link RefusedException#erasureSequence}), or for another reason
+     * @throws RefusedException if the value was erased ({@link RefusedException#erasureSequence}), or for another
+     *     reason
      */
     public Optional<Revision> get(Key key) {
         return runner.await(getting(key, null));
@@ -359,8 +362,8 @@ public final class BlockDbClient implements AutoCloseable {
     }
 
     /**
-     * Like {@link #scanPage}, for a cursor that comes from a user. Only its position counts, so each page shows the moment of
-     * the scan, by default the present. A server of 0.4.0 or older refuses the cursor.
+     * Like {@link #scanPage}, for a cursor that comes from a user. Only its position counts, so each page shows the
+     * moment of the scan, by default the present. A server of 0.4.0 or older refuses the cursor.
      */
     public Page<Row> scanPageUntrusted(Scan scan, @Nullable String cursor) {
         return runner.call(scan.untrustedPage(warnings, cursor).map(ResultConverter::rows));
@@ -467,14 +470,16 @@ public final class BlockDbClient implements AutoCloseable {
                 AdminCalls.verify(VerifyScope.ALL, remembered).within(longest).map(ResultConverter::verified));
     }
 
-    /** What has happened to the records of a table between two moments. A null {@code from} is before the first entry. */
+    /**
+     * What has happened to the records of a table between two moments. A null {@code from} is before the first entry.
+     */
     public Diff diff(@Nullable AsOf from, AsOf to, DiffQuery query) {
         return new Diff(runner, warnings, from == null ? null : from.point(), to.point(), query);
     }
 
     /**
-     * Returns one page of the entries that were written between two moments, the newest first. A page may be empty although
-     * more follow.
+     * Returns one page of the entries that were written between two moments, the newest first. A page may be empty
+     * although more follow.
      *
      * @param from null for before the first entry
      * @param cursor of the previous page of the same query, which another client may have read; null for the first
@@ -485,7 +490,10 @@ public final class BlockDbClient implements AutoCloseable {
                 .toActivity();
     }
 
-    /** Like {@link #activity}, for a cursor that comes from a user, as in {@link #scanPageUntrusted}. It cannot leave the period. */
+    /**
+     * Like {@link #activity}, for a cursor that comes from a user, as in {@link #scanPageUntrusted}. It cannot leave
+     * the period.
+     */
     public Activity activityUntrusted(@Nullable AsOf from, AsOf to, ActivityQuery query, @Nullable String cursor) {
         ActivityRequest request = new ActivityRequest(from == null ? null : from.point(), to.point(), query, cursor);
         return runner.call(warnings.of(null, cursor == null, DiffCalls.untrustedActivity(request)))
@@ -493,8 +501,8 @@ public final class BlockDbClient implements AutoCloseable {
     }
 
     /**
-     * A sentence for each time of a period in which changes, or their authors, may not have reached the ledger. Show them beside a
-     * diff, an activity or a history. They are not signed, and a server of release 0.4.0 knows none.
+     * A sentence for each time of a period in which changes, or their authors, may not have reached the ledger. Show
+     * them beside a diff, an activity or a history. They are not signed, and a server of release 0.4.0 knows none.
      *
      * @param table null for all that the caller may see
      * @param from null if the period has no start
@@ -657,7 +665,8 @@ public final class BlockDbClient implements AutoCloseable {
      * Like {@link VerifiedCalls#get(Key)}, without the verdict. Empty if the key is deleted, expired or, as the server
      * says, never written. That the entry is the newest one is not proved.
      *
-     * @throws UnprovedException as for {@link #receipt(Key)}; also if the value is erased or withheld, as its state says
+     * @throws UnprovedException as for {@link #receipt(Key)}; also if the value is erased or withheld, as its state
+     *     says
      */
     public Optional<ProvedEntry> getVerified(Key key) {
         var read = new ReceiptRead(trusted(), StateQuestion.key(key.tableName(), key.bytes()), AsOf.NOW, Instant.now());
@@ -681,7 +690,9 @@ public final class BlockDbClient implements AutoCloseable {
         return bundle(transaction, Demands.NONE);
     }
 
-    /** Like {@link #bundle(String)}, with cosignatures or a time stamp in each part. Fails as {@link #endorsed} does. */
+    /**
+     * Like {@link #bundle(String)}, with cosignatures or a time stamp in each part. Fails as {@link #endorsed} does.
+     */
     public ProvedBundle bundle(String transaction, Demands demands) {
         return trusted().bundle(transaction, demands);
     }
@@ -743,8 +754,8 @@ public final class BlockDbClient implements AutoCloseable {
     }
 
     /**
-     * The verifier keys that the server publishes, of all its ledgers. Proofs checked with keys from this source are only
-     * as trustworthy as the server.
+     * The verifier keys that the server publishes, of all its ledgers. Proofs checked with keys from this source are
+     * only as trustworthy as the server.
      */
     public List<String> verifierKeys() {
         return admin.signingKeys().stream().map(key -> key.key().toString()).toList();

@@ -129,8 +129,9 @@ public final class BlockDbClientBuilder {
     /**
      * The ledger's verifier keys, which every check of a proof needs. {@code blockdb-cli key} prints them on the
      * machine of the database. Bring them here over a channel that you trust, because all proofs depend on them. All
-     * keys count as one signer. After a key rotation, give the text of {@code key list}, or both keys. With shards, give at least a key
-     * of shard 0; for a shard without a key, the client trusts the one that the proved layout names.
+     * keys count as one signer. After a key rotation, give the text of {@code key list}, or both keys. With shards,
+     * give at least a key of shard 0; for a shard without a key, the client trusts the one that the proved layout
+     * names.
      *
      * @param published keys, or texts with a key in each line, or one key list
      * @throws IllegalArgumentException if one is not a verifier key
@@ -184,9 +185,9 @@ public final class BlockDbClientBuilder {
     }
 
     /**
-     * Receives a sentence whenever the answer to a historical read may lack something: records that have expired since, or
-     * changes in a {@linkplain BlockDbClient#breaks recording gap}. By default, each distinct sentence is logged once as a warning
-     * of the {@link System.Logger} {@code io.blockdb.client}.
+     * Receives a sentence whenever the answer to a historical read may lack something: records that have expired since,
+     * or changes in a {@linkplain BlockDbClient#breaks recording gap}. By default, each distinct sentence is logged
+     * once as a warning of the {@link System.Logger} {@code io.blockdb.client}.
      *
      * @param listener is called before the read ends, on any thread. It must not block. What it throws is only logged
      */

@@ -15,8 +15,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries the requests of one operation in the thread that waits for it. {@code java.net.http} hands each request from thread
- * to thread, and takes several times the processor time.
+ * Carries the requests of one operation in the thread that waits for it. {@code java.net.http} hands each request from
+ * thread to thread, and takes several times the processor time.
  *
  * <p>Threading: one thread calls {@link #workUntil}, and any thread the other methods.
  */

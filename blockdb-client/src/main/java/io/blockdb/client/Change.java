@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  * @param author who wrote it; empty if unknown
  * @param ledgerId its ledger in hex if the cluster has shards, otherwise null
  * @param expiresAt when the entry expires, in microseconds since the Unix epoch; 0 if never
- * @param erasureSequence the entry of {@code _erasures} that has erased the value; -1 if there is none, or if the request
- *     excluded values
+ * @param erasureSequence the entry of {@code _erasures} that has erased the value; -1 if there is none, or if the
+ *     request excluded values
  * @param batchEnd whether this watch delivers no later entry of the same batch; null if the server is too old to say
  */
 public record Change(

@@ -17,9 +17,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The changes between two moments, in the order of their keys. They are not proved. Pages are fetched as they are needed, so
- * an iterator can throw {@link BlockDbClientException}s too. A list lacks the records whose values its conditions could not
- * compare, and {@link #totals} reports these.
+ * The changes between two moments, in the order of their keys. They are not proved. Pages are fetched as they are
+ * needed, so an iterator can throw {@link BlockDbClientException}s too. A list lacks the records whose values its
+ * conditions could not compare, and {@link #totals} reports these.
  *
  * <p>Threading: any thread; an iterator belongs to one.
  */
@@ -61,8 +61,9 @@ public final class Diff implements Iterable<RecordChange> {
     }
 
     /**
-     * Asks the server what it cannot search, such as a name that the caller may not look up. Then records may be missing. With an
-     * author, this costs as much as {@link #totals}, because any page may leave out entries of several users.
+     * Asks the server what it cannot search, such as a name that the caller may not look up. Then records may be
+     * missing. With an author, this costs as much as {@link #totals}, because any page may leave out entries of several
+     * users.
      */
     public List<String> warnings() {
         if (query.authors().isEmpty()) {

@@ -108,8 +108,8 @@ public record FileDigest(String sha256, long size, String name) {
     }
 
     /**
-     * The entry of a key if it records this file, and else nothing. That is the server's word, like {@link BlockDbClient#get}.
-     * For a proof, give {@link #matches} the value of a verified or proved read.
+     * The entry of a key if it records this file, and else nothing. That is the server's word, like
+     * {@link BlockDbClient#get}. For a proof, give {@link #matches} the value of a verified or proved read.
      */
     public Optional<Revision> check(BlockDbClient client, Key key) {
         return client.get(key).filter(entry -> matches(entry.value()));

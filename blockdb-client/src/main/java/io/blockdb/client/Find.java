@@ -49,7 +49,9 @@ public final class Find {
         return with("order", fields);
     }
 
-    /** Makes a group for each value of these fields, or of {@code date:day}, {@code date:month} or {@code date:year}. */
+    /**
+     * Makes a group for each value of these fields, or of {@code date:day}, {@code date:month} or {@code date:year}.
+     */
     public Find groupBy(String fields) {
         return with("group_by", fields);
     }
@@ -117,7 +119,10 @@ public final class Find {
         return new Find(table, changed);
     }
 
-    /** This search, if it has groups exactly when the call returns groups. Otherwise the call would seem to find nothing. */
+    /**
+     * This search, if it has groups exactly when the call returns groups. Otherwise the call would seem to find
+     * nothing.
+     */
     Find giving(boolean groups) {
         if (groups != Stream.of("group_by", "sum", "min", "max").anyMatch(parameters::containsKey)) {
             throw new IllegalArgumentException(

@@ -17,11 +17,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads of proved tables. Each proves that nothing is missing, and is at least as new as this client's last write and
- * its remembered checkpoint. None falls back to a plain read or a receipt: a table that is not proved gives a {@link
- * RefusedException}, and an answer that is not proved an {@link UnprovedException}.
+ * its remembered checkpoint. None falls back to a plain read or a receipt: a table that is not proved gives a
+ * {@link RefusedException}, and an answer that is not proved an {@link UnprovedException}.
  *
- * <p>A revision's value is null if it was erased or is withheld; its state says which. Expiry is judged by this machine's
- * clock. Lists are fetched page by page, and are complete only when their iterator has ended without an exception.
+ * <p>A revision's value is null if it was erased or is withheld; its state says which. Expiry is judged by this
+ * machine's clock. Lists are fetched page by page, and are complete only when their iterator has ended without an
+ * exception.
  *
  * <p>Threading: any thread; an iterator belongs to one.
  */
@@ -42,8 +43,8 @@ public final class ProvedReads {
     }
 
     /**
-     * Like {@link #get(Key)}, but it may miss the writes of the last {@code age}, also those of this client. So it seldom
-     * needs a new signature while the table is written to.
+     * Like {@link #get(Key)}, but it may miss the writes of the last {@code age}, also those of this client. So it
+     * seldom needs a new signature while the table is written to.
      *
      * @throws IllegalArgumentException if the age is negative
      */
@@ -111,7 +112,8 @@ public final class ProvedReads {
     }
 
     /**
-     * All changes between two moments. It reads the proved list of all keys in the range, with shards one after the other.
+     * All changes between two moments. It reads the proved list of all keys in the range, with shards one after the
+     * other.
      *
      * @param from null for before the first entry
      * @param query its author must be as the ledger has it, because no name is proved

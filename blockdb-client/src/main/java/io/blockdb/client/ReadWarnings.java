@@ -21,7 +21,9 @@ import org.jspecify.annotations.Nullable;
 record ReadWarnings(ClientCallExecutor runner, Consumer<String> listener) {
     private static final int REMEMBERED_MAX = 1_000;
 
-    /** The default listener. It skips repetitions, because one old break would otherwise be logged with every history. */
+    /**
+     * The default listener. It skips repetitions, because one old break would otherwise be logged with every history.
+     */
     static Consumer<String> toLog() {
         Set<String> logged = ConcurrentHashMap.newKeySet();
         return warning -> {

@@ -80,8 +80,8 @@ public final class RefusedException extends BlockDbClientException {
     }
 
     /**
-     * Whether a transaction has failed because of other transactions, or because the server has aborted it. A new one may
-     * succeed.
+     * Whether a transaction has failed because of other transactions, or because the server has aborted it. A new one
+     * may succeed.
      */
     public boolean isTransactionConflict() {
         return isConditionFailed()
@@ -106,8 +106,8 @@ public final class RefusedException extends BlockDbClientException {
     }
 
     /**
-     * If a condition does not hold, the sequence number of the key's newest revision; -1 if the key is absent, or if the
-     * request was refused for another reason.
+     * If a condition does not hold, the sequence number of the key's newest revision; -1 if the key is absent, or if
+     * the request was refused for another reason.
      */
     public long currentSequence() {
         return problem.currentSequence();

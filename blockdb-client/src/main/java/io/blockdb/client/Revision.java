@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  * @param timestamp the block's time, in microseconds since the Unix epoch
  * @param expiresAt when it expires, in microseconds since the Unix epoch; 0 = never
  * @param erasureSequence sequence number of the entry that erased the value; -1 if it was not erased
- * @param author the id of the principal who wrote it, with its end user as {@link io.blockdb.base.Author#parse} reads it; empty
- *     if none was recorded, or if the server is too old to say
+ * @param author the id of the principal who wrote it, with its end user as {@link io.blockdb.base.Author#parse} reads
+ *     it; empty if none was recorded, or if the server is too old to say
  * @param authorName the name of that principal; null if there is none, or if the caller may not see it
  */
 public record Revision(

@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  * own writes. Its commit succeeds only if nothing that it has read has changed.
  *
  * <p>The server aborts a transaction that is not ended in time, usually within 30 seconds. If a read or a write gets no
- * answer, the transaction is rolled back, and the call throws an {@link UnreachableException}. After a write has failed,
- * the commit throws the same exception, so that the other writes do not take effect without it.
+ * answer, the transaction is rolled back, and the call throws an {@link UnreachableException}. After a write has
+ * failed, the commit throws the same exception, so that the other writes do not take effect without it.
  *
  * <p>Threading: one thread at a time.
  */
@@ -228,8 +228,8 @@ public final class Transaction implements AutoCloseable {
     }
 
     /**
-     * The proved places of the writes, after the commit of a transaction of {@link VerifiedCalls#begin}. Empty if it has
-     * sent no write.
+     * The proved places of the writes, after the commit of a transaction of {@link VerifiedCalls#begin}. Empty if it
+     * has sent no write.
      *
      * @throws IllegalStateException if it is not verified, or still open
      */

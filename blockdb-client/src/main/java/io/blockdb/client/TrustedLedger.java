@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * What this program trusts about a ledger: the keys whose signatures count, and the newest trusted checkpoint. Every
  * signed checkpoint is checked here, and must continue the history seen before (LEDGER.md, section Receipt, "Two
- * checkpoints of one ledger"). {@link BlockDbClient} uses it for each ledger. The class is public for programs that reach
- * a ledger in another way.
+ * checkpoints of one ledger"). {@link BlockDbClient} uses it for each ledger. The class is public for programs that
+ * reach a ledger in another way.
  *
  * <p>Threading: any thread; {@link CheckpointStore#replace} resolves races.
  */

@@ -16,16 +16,16 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes and reads whose results come from evidence alone. They work in every table. A read shows real revisions; {@link
- * ProvedReads} also show that nothing is missing. Each result has a {@link Verdict}.
+ * Writes and reads whose results come from evidence alone. They work in every table. A read shows real revisions;
+ * {@link ProvedReads} also show that nothing is missing. Each result has a {@link Verdict}.
  *
  * <p>A write compares the evidence with what was sent, and needs only the right to write. If the server refuses it, the
- * {@link RefusedException} is the server's word. If anything fails after the server has confirmed it, the call throws an
- * {@link OutcomeUnknownException}, whose cause says why. Then repeat it only with that exception's idempotency key.
+ * {@link RefusedException} is the server's word. If anything fails after the server has confirmed it, the call throws
+ * an {@link OutcomeUnknownException}, whose cause says why. Then repeat it only with that exception's idempotency key.
  *
- * <p>A read throws an {@link UnprovedException}, a {@link StaleCheckpointException} or a {@link LedgerConflictException} if
- * the evidence does not answer it. A moment that the server lacks gives a {@link RefusedException} ({@link
- * RefusedException#isMissingMoment}).
+ * <p>A read throws an {@link UnprovedException}, a {@link StaleCheckpointException} or a
+ * {@link LedgerConflictException} if the evidence does not answer it. A moment that the server lacks gives a
+ * {@link RefusedException} ({@link RefusedException#isMissingMoment}).
  *
  * <p>Threading: any thread.
  */

@@ -11,7 +11,8 @@ import java.util.Map;
  * @param blocksVerified number of blocks
  * @param entriesVerified number of entries
  * @param milliseconds how long it took
- * @param failures the damage, each with fields such as {@code file}, {@code offset}, {@code height}, {@code key}, {@code reason}
+ * @param failures the damage, each with fields such as {@code file}, {@code offset}, {@code height}, {@code key},
+ *     {@code reason}
  */
 public record VerifyResult(
         boolean valid,

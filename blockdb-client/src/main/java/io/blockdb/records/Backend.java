@@ -26,7 +26,10 @@ interface Backend {
     /** A record that is not absent. Its value is null if it was erased. */
     record Found(byte @Nullable [] value) {}
 
-    /** A page of a history, the newest first. Unless it is the last, it has the first version of the next page, and its cursor. */
+    /**
+     * A page of a history, the newest first. Unless it is the last, it has the first version of the next page, and its
+     * cursor.
+     */
     record Revisions(
             List<StoredVersion> versions,
             @Nullable StoredVersion older,
@@ -44,8 +47,9 @@ interface Backend {
     long write(List<Write> writes, Author author);
 
     /**
-     * Writes these batches together, and returns how many of the first ones are committed; others may be too. That is none where it
-     * would save nothing, or could not be verified. Each batch must end with the put of a key that it expects to be absent.
+     * Writes these batches together, and returns how many of the first ones are committed; others may be too. That is
+     * none where it would save nothing, or could not be verified. Each batch must end with the put of a key that it
+     * expects to be absent.
      */
     int writeSome(List<SourceTransaction> batches);
 
@@ -54,7 +58,10 @@ interface Backend {
     /** Those of some distinct keys' records that are not absent. They are not verified. */
     Map<Key, StoredRecord> findAll(List<Key> keys);
 
-    /** The records of a table that follow a key, or else the first ones, in the order of their keys. They are not verified. */
+    /**
+     * The records of a table that follow a key, or else the first ones, in the order of their keys. They are not
+     * verified.
+     */
     Map<Key, StoredRecord> next(String table, @Nullable Key after, int limit);
 
     /** The values of the highest keys that begin with a prefix, the highest first. They are not verified. */
@@ -63,7 +70,10 @@ interface Backend {
     /** The number of shards; 1 for a single ledger. */
     int shards();
 
-    /** The public key in the first block of shard 0. Every copy of the database has it, however old, and no other database does. */
+    /**
+     * The public key in the first block of shard 0. Every copy of the database has it, however old, and no other
+     * database does.
+     */
     VerifierKey firstKey();
 
     Revisions history(Key key, int size, @Nullable String cursor);
@@ -72,12 +82,15 @@ interface Backend {
     Optional<Receipt> receipt(Key key, @Nullable Long sequence);
 
     /**
-     * Makes sure that these distinct keys of one table will survive a power failure. Returns the one that each shard has written last,
-     * or nothing if any key is missing.
+     * Makes sure that these distinct keys of one table will survive a power failure. Returns the one that each shard
+     * has written last, or nothing if any key is missing.
      */
     List<Key> sync(List<Key> keys);
 
-    /** Whether a confirmed write may be lost while a later one of this program survives, as far as the last {@link #sync} has seen. */
+    /**
+     * Whether a confirmed write may be lost while a later one of this program survives, as far as the last
+     * {@link #sync} has seen.
+     */
     boolean mayLoseWrites();
 
     void close();

@@ -9,7 +9,10 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** A JSON object in an outbox row. A field that is missing or has another type gives an {@link IllegalArgumentException}. */
+/**
+ * A JSON object in an outbox row. A field that is missing or has another type gives an
+ * {@link IllegalArgumentException}.
+ */
 record ContentFields(Map<?, ?> fields) {
     boolean has(String name) {
         return fields.containsKey(name);

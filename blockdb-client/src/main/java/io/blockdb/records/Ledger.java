@@ -48,8 +48,9 @@ public final class Ledger implements AutoCloseable {
     }
 
     /**
-     * Uses a server. {@link #close} closes the client. If the client has verifier keys, all reads and writes of records are
-     * {@linkplain BlockDbClient#verified verified}. That proves each version, but not that the server has shown all.
+     * Uses a server. {@link #close} closes the client. If the client has verifier keys, all reads and writes of records
+     * are {@linkplain BlockDbClient#verified verified}. That proves each version, but not that the server has shown
+     * all.
      */
     public static Ledger of(BlockDbClient client) {
         return new Ledger(new RemoteBackend(client), () -> "");
@@ -58,16 +59,16 @@ public final class Ledger implements AutoCloseable {
     /**
      * Returns a ledger on the same database that records a user with each write. This one does not change.
      *
-     * @param user is asked at each write, in the caller's thread. Null or an empty text names nobody. Any login name works,
-     *     as in {@link Author#endUserOf}. It can never be erased, so prefer an id
+     * @param user is asked at each write, in the caller's thread. Null or an empty text names nobody. Any login name
+     *     works, as in {@link Author#endUserOf}. It can never be erased, so prefer an id
      */
     public Ledger withUser(Supplier<? extends @Nullable String> user) {
         return new Ledger(backend, Objects.requireNonNull(user, "user"));
     }
 
     /**
-     * Creates a table that is versioned and erasable. On a server, only an admin may do that. If such a table exists, the call
-     * does nothing and needs no admin. It is refused if the table exists with other properties.
+     * Creates a table that is versioned and erasable. On a server, only an admin may do that. If such a table exists,
+     * the call does nothing and needs no admin. It is refused if the table exists with other properties.
      */
     public void createTable(String name) {
         backend.createIfMissing(new Table(name, Table.Policy.VERSIONED, true));

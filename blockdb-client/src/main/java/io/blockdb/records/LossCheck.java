@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Finds out whether the ledger has lost relayed rows, and records that there. A data directory that was copied back does not know of
- * its loss, so its evidence would otherwise call the history unbroken.
+ * Finds out whether the ledger has lost relayed rows, and records that there. A data directory that was copied back
+ * does not know of its loss, so its evidence would otherwise call the history unbroken.
  *
  * <p>Threading: any thread. The relays of one source choose the same key, so they record a loss once.
  *
@@ -59,8 +59,8 @@ record LossCheck(Markers markers, long source, LastMove before) {
     }
 
     /**
-     * The newest reached time that has survived in every shard, or the epoch. One shard can go back alone, and the others then keep
-     * times that are no longer true.
+     * The newest reached time that has survived in every shard, or the epoch. One shard can go back alone, and the
+     * others then keep times that are no longer true.
      */
     private Instant completeUntil() {
         int shards = markers.ledger().shards();

@@ -20,8 +20,8 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * Writes each outbox row once. Its batch ends with a marker under the row's id, on the condition that this key is absent.
- * Markers stay for ever, so they contain no part of a value.
+ * Writes each outbox row once. Its batch ends with a marker under the row's id, on the condition that this key is
+ * absent. Markers stay for ever, so they contain no part of a value.
  *
  * <p>Threading: any thread.
  */
@@ -39,7 +39,10 @@ record Markers(Backend ledger) {
         return Key.of(TABLE.name(), id);
     }
 
-    /** The id by which a source knows this ledger. Unlike the ledger's own id, it moves to a new database with the markers. */
+    /**
+     * The id by which a source knows this ledger. Unlike the ledger's own id, it moves to a new database with the
+     * markers.
+     */
     String targetId() {
         Key key = key(Bookkeeping.SOURCE_KEY);
         Optional<Backend.Found> found = ledger.find(key);
@@ -64,8 +67,8 @@ record Markers(Backend ledger) {
     }
 
     /**
-     * A shortcut for rows that share no record. Returns how many of the first ones the ledger has confirmed. The others need
-     * {@link #write}, which also finds out which row was refused, or has arrived after all.
+     * A shortcut for rows that share no record. Returns how many of the first ones the ledger has confirmed. The others
+     * need {@link #write}, which also finds out which row was refused, or has arrived after all.
      */
     int writeSome(List<Delivery> rows) {
         List<SourceTransaction> batches = rows.stream().map(Markers::marked).toList();
@@ -122,8 +125,8 @@ record Markers(Backend ledger) {
     }
 
     /**
-     * A ledger cannot delete a record that it lacks, such as one that is older than the outbox. The marker then names it, and
-     * {@code log} shows that marker.
+     * A ledger cannot delete a record that it lacks, such as one that is older than the outbox. The marker then names
+     * it, and {@code log} shows that marker.
      */
     private void writeWithoutAbsent(Key marker, SourceTransaction transaction, LedgerException refusal) {
         List<Write> possible = new ArrayList<>();

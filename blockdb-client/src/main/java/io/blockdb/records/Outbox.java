@@ -9,8 +9,8 @@ import java.util.Objects;
 import javax.sql.DataSource;
 
 /**
- * Makes writes to a ledger a part of a transaction in a JDBC database, the <i>source</i>. They wait there as one row of the table
- * {@code blockdb_outbox}, until a {@link Relay} has moved them.
+ * Makes writes to a ledger a part of a transaction in a JDBC database, the <i>source</i>. They wait there as one row of
+ * the table {@code blockdb_outbox}, until a {@link Relay} has moved them.
  *
  * <pre>{@code
  * connection.setAutoCommit(false);
@@ -19,8 +19,8 @@ import javax.sql.DataSource;
  * connection.commit();
  * }</pre>
  *
- * <p>Each committed row arrives exactly once, as one batch, and no other row does. The writes of one record arrive in the order of
- * their commits. Transactions that share no record may overtake each other.
+ * <p>Each committed row arrives exactly once, as one batch, and no other row does. The writes of one record arrive in
+ * the order of their commits. Transactions that share no record may overtake each other.
  *
  * <p>Threading: any thread.
  */
@@ -45,8 +45,9 @@ public final class Outbox {
     }
 
     /**
-     * Creates those of its tables that are missing: {@code blockdb_outbox} and {@code blockdb_outbox_target} in the source, and
-     * the write-once table {@code blockdb_outbox} in the ledger. It knows the SQL of H2, MariaDB, MySQL and PostgreSQL.
+     * Creates those of its tables that are missing: {@code blockdb_outbox} and {@code blockdb_outbox_target} in the
+     * source, and the write-once table {@code blockdb_outbox} in the ledger. It knows the SQL of H2, MariaDB, MySQL and
+     * PostgreSQL.
      *
      * @throws LedgerException if one of the two databases refuses, or cannot be reached
      */
@@ -56,20 +57,20 @@ public final class Outbox {
     }
 
     /**
-     * Inserts the writes of a transaction, with the present user and time. It does not ask the ledger, and does nothing if there is
-     * no write. If it throws, roll the transaction back.
+     * Inserts the writes of a transaction, with the present user and time. It does not ask the ledger, and does nothing
+     * if there is no write. If it throws, roll the transaction back.
      *
-     * <p><b>Call it once, after the last change and just before the commit.</b> The transaction must hold the locks of its changed
-     * rows by then, because these put the writes of a record in order. With JPA, that is after the flush. Leave out the writes
-     * that a rollback to a savepoint has undone.
+     * <p><b>Call it once, after the last change and just before the commit.</b> The transaction must hold the locks of
+     * its changed rows by then, because these put the writes of a record in order. With JPA, that is after the flush.
+     * Leave out the writes that a rollback to a savepoint has undone.
      *
      * <p>A delete of a record that the ledger lacks is only noted in the ledger's table {@code blockdb_outbox}.
      *
      * @param connection that of the transaction. This call neither commits nor closes it
-     * @throws LedgerException if the insert fails; with {@link LedgerException.Reason#REFUSED} if there are more than 9,999 writes, or if their row
-     *     would have more than 4,000,000 bytes
-     * @throws IllegalArgumentException if the connection is in auto-commit mode, or if a write has a condition, which nothing
-     *     could check before the commit
+     * @throws LedgerException if the insert fails; with {@link LedgerException.Reason#REFUSED} if there are more than
+     *     9,999 writes, or if their row would have more than 4,000,000 bytes
+     * @throws IllegalArgumentException if the connection is in auto-commit mode, or if a write has a condition, which
+     *     nothing could check before the commit
      */
     public void add(Connection connection, Writes writes) {
         List<Write> all = writes.to(ledger.backend());
@@ -88,7 +89,10 @@ public final class Outbox {
         return new RowOutboxTables(table, ledger);
     }
 
-    /** Starts a relay in the background. Close it before the ledger. Several processes may each run one, to the same server. */
+    /**
+     * Starts a relay in the background. Close it before the ledger. Several processes may each run one, to the same
+     * server.
+     */
     public Relay startRelay() {
         return Relay.start(table, ledger.backend());
     }

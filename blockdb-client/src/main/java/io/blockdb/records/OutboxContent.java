@@ -9,8 +9,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The content of an outbox row, as docs/internals/formats.md defines it. A row can outlive an upgrade, so each release must read the rows of
- * the earlier ones.
+ * The content of an outbox row, as docs/internals/formats.md defines it. A row can outlive an upgrade, so each release
+ * must read the rows of the earlier ones.
  */
 sealed interface OutboxContent permits SourceTransaction, RowTransaction {
     /** By the application's clock, just before the commit. */
@@ -24,7 +24,9 @@ sealed interface OutboxContent permits SourceTransaction, RowTransaction {
         return keys().stream().map(Key::table).distinct().toList();
     }
 
-    /** Empty if the content is damaged or has an unknown format. The reason is dropped, because it can quote a value. */
+    /**
+     * Empty if the content is damaged or has an unknown format. The reason is dropped, because it can quote a value.
+     */
     static Optional<OutboxContent> decode(byte[] json) {
         try {
             Map<?, ?> fields = JsonObjects.parse(json);

@@ -19,19 +19,21 @@ import org.jspecify.annotations.Nullable;
 /**
  * All SQL of the outbox.
  *
- * <p>Only the insert runs in the application's transaction. The rest runs in short transactions with READ COMMITTED, whatever the
- * pool's level is. A lower level would show rows that are rolled back later. At a higher one, InnoDB locks the gap of a row that
- * another relay has deleted, which holds up the application's inserts.
+ * <p>Only the insert runs in the application's transaction. The rest runs in short transactions with READ COMMITTED,
+ * whatever the pool's level is. A lower level would show rows that are rolled back later. At a higher one, InnoDB locks
+ * the gap of a row that another relay has deleted, which holds up the application's inserts.
  */
 record OutboxTable(DataSource source) {
     static final int ROWS_MAX = 1000;
 
-    /** Drivers keep a whole result in memory. So a larger row is fetched by itself, while the rows so far leave room. */
+    /**
+     * Drivers keep a whole result in memory. So a larger row is fetched by itself, while the rows so far leave room.
+     */
     private static final int LISTED_BYTES_MAX = SourceTransaction.BYTES_MAX / ROWS_MAX;
 
     /**
-     * The column {@code moves} has the source's id times this, plus the count of moves. So the id needs no column of its own, and a relay
-     * that only counts leaves it alone.
+     * The column {@code moves} has the source's id times this, plus the count of moves. So the id needs no column of
+     * its own, and a relay that only counts leaves it alone.
      */
     private static final long MOVES_PER_ID = 100_000_000_000L;
 
@@ -52,7 +54,8 @@ record OutboxTable(DataSource source) {
      *
      * @param source the source's id, or 0 if no relay has chosen one
      * @param moves how often relays have deleted rows
-     * @param ids of all rows ever deleted, the one with the newest marker in each shard. A shard that loses its end loses that first
+     * @param ids of all rows ever deleted, the one with the newest marker in each shard. A shard that loses its end
+     *     loses that first
      */
     record LastMove(long source, long moves, List<String> ids) {
         /** Whether an operator has removed the ids, to accept that the ledger has lost rows. */
@@ -131,7 +134,10 @@ record OutboxTable(DataSource source) {
         }
     }
 
-    /** The first rows of one snapshot, in order and without a hole. It always begins at the lowest, which may have committed last. */
+    /**
+     * The first rows of one snapshot, in order and without a hole. It always begins at the lowest, which may have
+     * committed last.
+     */
     Rows read() {
         return transact("read blockdb_outbox", connection -> {
             LastMove before = lastMove(connection);
@@ -210,8 +216,8 @@ record OutboxTable(DataSource source) {
     }
 
     /**
-     * Deletes the rows, and keeps these ids as the last move. It does nothing and returns false if another relay has deleted rows
-     * meanwhile, because those may be newer.
+     * Deletes the rows, and keeps these ids as the last move. It does nothing and returns false if another relay has
+     * deleted rows meanwhile, because those may be newer.
      */
     boolean delete(long sourceId, List<Row> rows, LastMove before, List<String> ids) {
         return transact("update blockdb_outbox_target and delete from blockdb_outbox", connection -> {
@@ -248,8 +254,8 @@ record OutboxTable(DataSource source) {
     }
 
     /**
-     * MySQL parses and plans each statement of a batch. The hint keeps it from scanning the table, and only this form of DELETE takes
-     * one.
+     * MySQL parses and plans each statement of a batch. The hint keeps it from scanning the table, and only this form
+     * of DELETE takes one.
      */
     private static void deleteTogether(Connection connection, List<Row> rows) throws SQLException {
         String list = String.join(", ", Collections.nCopies(rows.size(), "?"));
@@ -309,7 +315,10 @@ record OutboxTable(DataSource source) {
         }
     }
 
-    /** A borrowed connection and its original settings. They are restored at the end, because not every pool resets them. */
+    /**
+     * A borrowed connection and its original settings. They are restored at the end, because not every pool resets
+     * them.
+     */
     private static final class Borrowed implements AutoCloseable {
         private final Connection connection;
         private final boolean autoCommit;
@@ -337,8 +346,9 @@ record OutboxTable(DataSource source) {
         }
 
         /**
-         * JDBC sets the level of the whole session, which a pooler such as PgBouncer lends to another client after each transaction.
-         * SET TRANSACTION would not do either: PostgreSQL refuses it after the savepoint that the driver's autosave can send first.
+         * JDBC sets the level of the whole session, which a pooler such as PgBouncer lends to another client after each
+         * transaction. SET TRANSACTION would not do either: PostgreSQL refuses it after the savepoint that the driver's
+         * autosave can send first.
          */
         private void beginWithoutSessionState() throws SQLException {
             connection.setAutoCommit(true);

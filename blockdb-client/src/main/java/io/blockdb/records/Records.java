@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The records of one table, as objects. A key is a text of 1 to 64,000 bytes in UTF-8.
  *
- * <p>A write is refused until the table is {@linkplain Ledger#createTable created}. It takes effect at once, so the rollback of
- * a transaction in another database does not undo it. Use an {@link Outbox} there.
+ * <p>A write is refused until the table is {@linkplain Ledger#createTable created}. It takes effect at once, so the
+ * rollback of a transaction in another database does not undo it. Use an {@link Outbox} there.
  *
  * <p>Threading: any thread.
  *
@@ -59,7 +59,10 @@ public final class Records<T> {
         ledger.write(new Writes().deleteIf(this, key, version));
     }
 
-    /** The present value. Empty if the record was never written, or is deleted, expired or erased; {@link #latest} says which. */
+    /**
+     * The present value. Empty if the record was never written, or is deleted, expired or erased; {@link #latest} says
+     * which.
+     */
     public Optional<T> get(String key) {
         return backend().find(key(key)).map(Backend.Found::value).map(bytes -> decode(key, bytes));
     }
@@ -95,14 +98,17 @@ public final class Records<T> {
     }
 
     /**
-     * The receipt of the newest version, as JSON that {@code blockdb-cli check} checks offline. Empty if the record was never
-     * written.
+     * The receipt of the newest version, as JSON that {@code blockdb-cli check} checks offline. Empty if the record was
+     * never written.
      */
     public Optional<String> receipt(String key) {
         return backend().receipt(key(key), null).map(Receipt::toJson);
     }
 
-    /** Like {@link #receipt(String)}, for the version with a {@link Version#sequence}. Empty if the record has no such version. */
+    /**
+     * Like {@link #receipt(String)}, for the version with a {@link Version#sequence}. Empty if the record has no such
+     * version.
+     */
     public Optional<String> receipt(String key, long sequence) {
         return sequence < 0
                 ? Optional.empty()

@@ -10,9 +10,10 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Moves the rows of an {@link Outbox} to its ledger, in the background. After a failure it tries again, until it is closed. It never
- * drops or skips a row: one that the ledger refuses holds up those behind it. It also waits while the ledger lacks rows that
- * were relayed, as after a restore, and records that loss in the ledger. Each new problem is logged through {@link System.Logger}, and shows in the {@link #status}.
+ * Moves the rows of an {@link Outbox} to its ledger, in the background. After a failure it tries again, until it is
+ * closed. It never drops or skips a row: one that the ledger refuses holds up those behind it. It also waits while the
+ * ledger lacks rows that were relayed, as after a restore, and records that loss in the ledger. Each new problem is
+ * logged through {@link System.Logger}, and shows in the {@link #status}.
  *
  * <p>Threading: any thread.
  */
@@ -31,9 +32,10 @@ public final class Relay implements AutoCloseable {
      * How a relay is doing. Raise an alert for a problem that stays, and for a lag that grows.
      *
      * @param lag the age of the first waiting row; without one, the time since the relay last looked
-     * @param relayed how many rows it has seen arrive since its start, including those that another relay wrote first. With
-     *     several relays, it can see a row twice
-     * @param problem why its last attempt failed; null if it succeeded. It can name a row, a table and a key, but no value
+     * @param relayed how many rows it has seen arrive since its start, including those that another relay wrote first.
+     *     With several relays, it can see a row twice
+     * @param problem why its last attempt failed; null if it succeeded. It can name a row, a table and a key, but no
+     *     value
      */
     public record Status(
             Duration lag, long relayed, @Nullable String problem) {}
@@ -97,7 +99,9 @@ public final class Relay implements AutoCloseable {
         return closed.getCount() == 0;
     }
 
-    /** Stops the relay, and waits up to ten seconds for a statement in the source. Waiting rows stay for the next relay. */
+    /**
+     * Stops the relay, and waits up to ten seconds for a statement in the source. Waiting rows stay for the next relay.
+     */
     @Override
     public void close() {
         closed.countDown();

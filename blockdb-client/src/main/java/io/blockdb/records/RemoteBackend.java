@@ -293,7 +293,9 @@ final class RemoteBackend implements Backend {
                         .map(ProvedReceipt::receipt));
     }
 
-    /** The keys are read last, because the server may have lost them in a restart that the client's retries have hidden. */
+    /**
+     * The keys are read last, because the server may have lost them in a restart that the client's retries have hidden.
+     */
     @Override
     public List<Key> sync(List<Key> keys) {
         return call(() -> {

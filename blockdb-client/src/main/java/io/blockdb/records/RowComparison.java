@@ -21,11 +21,11 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the batch for one outbox row of format 2. An entry shows what its user did only if the record before it was the row that
- * the user found. Otherwise the batch's author gets a mark, and the table a gap.
+ * Makes the batch for one outbox row of format 2. An entry shows what its user did only if the record before it was the
+ * row that the user found. Otherwise the batch's author gets a mark, and the table a gap.
  *
- * <p>Each write expects the version that was compared. So the batch fails if an erasure or another relay comes first, and the next
- * attempt compares again.
+ * <p>Each write expects the version that was compared. So the batch fails if an erasure or another relay comes first,
+ * and the next attempt compares again.
  *
  * <p>Threading: one thread.
  */
@@ -52,7 +52,10 @@ final class RowComparison {
         this.ledger = ledger;
     }
 
-    /** @param records those of the transaction's keys that are not absent, read after all earlier rows with these keys arrived */
+    /**
+     * @param records those of the transaction's keys that are not absent, read after all earlier rows with these keys
+     *     arrived
+     */
     static Markers.Delivery of(
             Backend ledger, OutboxTable.Row row, RowTransaction transaction, Map<Key, StoredRecord> records) {
         RowComparison comparison = new RowComparison(ledger);
@@ -147,7 +150,10 @@ final class RowComparison {
         });
     }
 
-    /** Whether readers count the present time as part of the table's initial load. That ends with a row of format 1, too. */
+    /**
+     * Whether readers count the present time as part of the table's initial load. That ends with a row of format 1,
+     * too.
+     */
     private boolean awaitsLoad(String table) {
         return lastComparison(table).isEmpty()
                 && ledger.last(Markers.key(SourceRecords.TABLE_PREFIX + table + "/"), SOURCES_MAX).keySet().stream()

@@ -26,19 +26,21 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Moves the oldest rows of an outbox to the ledger: it reads, writes, syncs and deletes. It keeps no position and takes no lock, so
- * it may die at any step, and several may run at once.
+ * Moves the oldest rows of an outbox to the ledger: it reads, writes, syncs and deletes. It keeps no position and takes
+ * no lock, so it may die at any step, and several may run at once.
  *
  * <p>A record's writes keep their order for three reasons:
  *
  * <ol>
- *   <li>A transaction inserts its row while it holds the record's lock. So the next one gets a higher {@code seq}, and a snapshot that
- *       has the later row has the earlier one too, unless that is synced and deleted.
- *   <li>A row is sent only after the ledger has, and cannot lose, each earlier row of that snapshot with which it shares a record.
+ *   <li>A transaction inserts its row while it holds the record's lock. So the next one gets a higher {@code seq}, and
+ *       a snapshot that has the later row has the earlier one too, unless that is synced and deleted.
+ *   <li>A row is sent only after the ledger has, and cannot lose, each earlier row of that snapshot with which it
+ *       shares a record.
  *   <li>The marker refuses a row that arrives again, however late.
  * </ol>
  *
- * <p>Neighbours that share no record form a <i>group</i>. They are sent at the same time, so that they share their syncs.
+ * <p>Neighbours that share no record form a <i>group</i>. They are sent at the same time, so that they share their
+ * syncs.
  *
  * <p>Threading: one thread calls {@link #moveSome}, and any thread the other methods.
  */
@@ -53,7 +55,10 @@ final class RowMover {
     private final Backend ledger;
     private final Markers markers;
 
-    /** Makes all calls to the ledger, so that they can be interrupted. An interrupt in a JDBC driver can close the source's files. */
+    /**
+     * Makes all calls to the ledger, so that they can be interrupted. An interrupt in a JDBC driver can close the
+     * source's files.
+     */
     private final ThreadPoolExecutor callers = new ThreadPoolExecutor(
             THREADS,
             THREADS,
@@ -84,7 +89,9 @@ final class RowMover {
         return moved.get();
     }
 
-    /** The time of the first row that was seen waiting, or when none was. It stands still while either database hangs. */
+    /**
+     * The time of the first row that was seen waiting, or when none was. It stands still while either database hangs.
+     */
     Instant completeUntil() {
         return completeUntil;
     }
@@ -138,7 +145,9 @@ final class RowMover {
         }
     }
 
-    /** Two ledgers would each get a part of the history, for example if each instance of an application embeds its own. */
+    /**
+     * Two ledgers would each get a part of the history, for example if each instance of an application embeds its own.
+     */
     private void requirePairing() {
         String found = resultOf(callers.submit(markers::targetId));
         OutboxTable.Pairing before = pairing;
@@ -172,7 +181,9 @@ final class RowMover {
         resultOf(callers.submit(() -> new LossCheck(markers, sourceId(), before).run()));
     }
 
-    /** If this fails, the next attempt finds out whether a row is lost that the outbox no longer has, and records that. */
+    /**
+     * If this fails, the next attempt finds out whether a row is lost that the outbox no longer has, and records that.
+     */
     private List<String> requireKept(List<String> ids) {
         return resultOf(callers.submit(() -> markers.requireKept(ids)));
     }
@@ -191,7 +202,10 @@ final class RowMover {
         }
     }
 
-    /** Rows of format 2 are compared with the ledger. The rows of a group share no record, so one reading serves them all. */
+    /**
+     * Rows of format 2 are compared with the ledger. The rows of a group share no record, so one reading serves them
+     * all.
+     */
     private List<Delivery> deliveries(List<Decoded> group) {
         List<OutboxContent> compared = group.stream()
                 .map(Decoded::content)

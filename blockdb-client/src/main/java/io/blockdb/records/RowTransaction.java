@@ -16,13 +16,16 @@ import java.util.stream.Stream;
 /**
  * An outbox row of format 2: changes of SQL rows, which the relay compares with the ledger.
  *
- * @param compared the tables whose rows have all been compared with their records, each with the time at which that began
+ * @param compared the tables whose rows have all been compared with their records, each with the time at which that
+ *     began
  */
 record RowTransaction(Author author, Instant time, List<RowChange> changes, Map<String, Instant> compared)
         implements OutboxContent {
     static final Long FORMAT = 2L;
 
-    /** Each change may also need a gap and a line in the marker, and the batch must keep the default limits of a server. */
+    /**
+     * Each change may also need a gap and a line in the marker, and the batch must keep the default limits of a server.
+     */
     private static final int CHANGES_MAX = 1000;
 
     @Override

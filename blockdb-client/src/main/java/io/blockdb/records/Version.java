@@ -9,16 +9,17 @@ import org.jspecify.annotations.Nullable;
  * One write of a record. A JSON library can write it as it is.
  *
  * @param sequence the number of its entry, which receipts and erasures name. It grows with each write of the record
- * @param version what {@link Records#putIf} expects while this is the newest write. That is the sequence, or that of the erasure, or
- *     {@link #ABSENT} if the record is deleted or expired
+ * @param version what {@link Records#putIf} expects while this is the newest write. That is the sequence, or that of
+ *     the erasure, or {@link #ABSENT} if the record is deleted or expired
  * @param state whether it has a value, and why not
  * @param value null if it is deleted or erased
  * @param user the end user that the writer has named; empty for none
- * @param reference what the writer has given as the reason, such as a ticket or a mark of {@code follow}; empty for none
+ * @param reference what the writer has given as the reason, such as a ticket or a mark of {@code follow}; empty for
+ *     none
  * @param principal the id of the writer on a server with authentication; otherwise usually empty
  * @param time when the ledger got it
- * @param compared whether the changes are known. They are not if this value or the one before it is erased, is no JSON object,
- *     or has more than 128 KiB
+ * @param compared whether the changes are known. They are not if this value or the one before it is erased, is no JSON
+ *     object, or has more than 128 KiB
  * @param changes the fields that differ from the version before, sorted by name. An add and a delete list all fields
  * @param <T> the type of the value
  */

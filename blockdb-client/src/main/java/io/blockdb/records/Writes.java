@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  * Writes that take effect together, in any tables of one database: {@code ledger.write(new Writes().put(invoices, "17",
  * paid).delete(reminders, "17"))}.
  *
- * <p>An object is encoded at once, so its later changes do not count. A key's last write replaces the earlier ones, and keeps
- * their condition.
+ * <p>An object is encoded at once, so its later changes do not count. A key's last write replaces the earlier ones, and
+ * keeps their condition.
  *
  * <p>Threading: one thread at a time.
  */

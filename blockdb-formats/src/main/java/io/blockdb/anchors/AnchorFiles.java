@@ -111,7 +111,9 @@ public final class AnchorFiles {
         return List.copyOf(kept);
     }
 
-    /** Keeps the stamp of a checkpoint for ever. An earlier stamp of the same checkpoint stays, since it proves more. */
+    /**
+     * Keeps the stamp of a checkpoint for ever. An earlier stamp of the same checkpoint stays, since it proves more.
+     */
     public void keepStamp(AnchoredCheckpoint stamped) throws IOException {
         if (!files.exists(path("stamps", stamped.size()))) {
             write("stamps", new AnchoredCheckpoint(stamped.checkpoint(), stamped.of(AnchorAcceptance.Kind.STAMP)));

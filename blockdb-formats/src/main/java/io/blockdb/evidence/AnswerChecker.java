@@ -25,7 +25,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the lines that a part has only if it answers a question, by the steps of docs/internals/evidence-questions.md. Its caller reads the others.
+ * Checks the lines that a part has only if it answers a question, by the steps of docs/internals/evidence-questions.md.
+ * Its caller reads the others.
  *
  * <p>Threading: one thread; used once.
  */

@@ -46,7 +46,8 @@ public record AnswerRequest(
      * Resolves the moments and the author of a question, as a list of changes does.
      *
      * @param store all ledgers
-     * @throws IllegalArgumentException if the period does not exist, the author cannot be looked up, or a filter cannot read its field
+     * @throws IllegalArgumentException if the period does not exist, the author cannot be looked up, or a filter cannot
+     *     read its field
      */
     public static AnswerRequest of(
             Store store, EvidenceQuestion question, EvidenceRights rights, long made, boolean complete)
@@ -107,8 +108,8 @@ public record AnswerRequest(
     }
 
     /**
-     * The request for a member that may run release 0.5.0. To prove an answer that has only {@link Corrections}, that release adds
-     * all other corrected records, with their values. It adds none if it is asked for no proof.
+     * The request for a member that may run release 0.5.0. To prove an answer that has only {@link Corrections}, that
+     * release adds all other corrected records, with their values. It adds none if it is asked for no proof.
      */
     public AnswerRequest forOlderMember() {
         return Corrections.areAskedBy(question)
@@ -141,7 +142,10 @@ public record AnswerRequest(
         return result.notes().leftOut();
     }
 
-    /** A field that some records lack is usual. One that none has, or that cannot be compared, makes an empty answer worthless. */
+    /**
+     * A field that some records lack is usual. One that none has, or that cannot be compared, makes an empty answer
+     * worthless.
+     */
     private static void refuseGaps(List<Hits.Gap> gaps) {
         for (Hits.Gap gap : gaps) {
             if (gap.unknown() || gap.unreadable() > 0) {

@@ -124,7 +124,10 @@ public record AnswerRow(
         return totals.build();
     }
 
-    /** Adapts a checked entry to {@link ChangeBuilder}. No condition on values is evaluated here, so every entry matches. */
+    /**
+     * Adapts a checked entry to {@link ChangeBuilder}. No condition on values is evaluated here, so every entry
+     * matches.
+     */
     private record Checked(ProvedEntry entry) implements ChangeBuilder.LazyRevision {
         @Override
         public long sequence() {

@@ -140,7 +140,8 @@ final class AnswerSelector {
     }
 
     /**
-     * A time after which the rest of the period fits into some bytes, by an estimate. Null if its last block is too large.
+     * A time after which the rest of the period fits into some bytes, by an estimate. Null if its last block is too
+     * large.
      *
      * @param states how many proofs of state a record needs
      */

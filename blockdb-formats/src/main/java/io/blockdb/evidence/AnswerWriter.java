@@ -39,7 +39,9 @@ public final class AnswerWriter {
     /** How often a part is begun again because a block that was on its way has moved a bound. */
     private static final int ATTEMPTS = 3;
 
-    /** A root is written soon after its blocks. So those next to a bound are among this many entries of {@code _state}. */
+    /**
+     * A root is written soon after its blocks. So those next to a bound are among this many entries of {@code _state}.
+     */
     private static final int ROOTS_NEARBY = 16;
 
     private final Replica replica;
@@ -173,7 +175,9 @@ public final class AnswerWriter {
         return proved && isCounted() && question.isAnsweredByWrites();
     }
 
-    /** The time that this ledger must be shown to have reached. With shards, the file has the date of its oldest part. */
+    /**
+     * The time that this ledger must be shown to have reached. With shards, the file has the date of its oldest part.
+     */
     private long timeToReach(Recording recording) {
         long start = question.from() == null
                 ? Math.min(request.toTime(), recording.loaded())
@@ -182,7 +186,10 @@ public final class AnswerWriter {
         return Math.max(layout == null ? start : request.toTime(), Objects.requireNonNullElse(question.lastTime(), 0L));
     }
 
-    /** The end of a question that names none. Recent totals serve again, unless they are too old and new ones can be written. */
+    /**
+     * The end of a question that names none. Recent totals serve again, unless they are too old and new ones can be
+     * written.
+     */
     private long present(long time, boolean admin) throws IOException {
         if (question.to() != null || !isProvable()) {
             return size();
@@ -267,8 +274,8 @@ public final class AnswerWriter {
     }
 
     /**
-     * Selects the records of the answer, and makes their proofs of state. No other record is added for the sake of a proof: if
-     * the totals count writes that the answer lacks, its completeness is only signed.
+     * Selects the records of the answer, and makes their proofs of state. No other record is added for the sake of a
+     * proof: if the totals count writes that the answer lacks, its completeness is only signed.
      */
     private AnswerSelector select(Blocks period) throws IOException {
         AnswerSelector selected = new AnswerSelector(db, request, period.start, period.end, bytesMax);

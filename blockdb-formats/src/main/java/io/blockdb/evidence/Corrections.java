@@ -8,13 +8,15 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A <i>correction</i> is a write to a key that has an earlier entry. Every change and every delete is one. Two totals tell how
- * many a period has. So a part that shows this many has all of them, and need not show the new records.
+ * A <i>correction</i> is a write to a key that has an earlier entry. Every change and every delete is one. Two totals
+ * tell how many a period has. So a part that shows this many has all of them, and need not show the new records.
  */
 final class Corrections {
     private Corrections() {}
 
-    /** Whether a question selects only corrections, and only by their kind. A file may have filters that cannot be read. */
+    /**
+     * Whether a question selects only corrections, and only by their kind. A file may have filters that cannot be read.
+     */
     static boolean areAskedBy(EvidenceQuestion question) {
         return question.kind() != EvidenceQuestion.Kind.FIND
                 && question.filters().size() == 1
@@ -35,7 +37,10 @@ final class Corrections {
                 .count();
     }
 
-    /** Whether the writes that a log lists are exactly the part's writes of the kinds that the question {@link #areAskedBy asks for}. */
+    /**
+     * Whether the writes that a log lists are exactly the part's writes of the kinds that the question
+     * {@link #areAskedBy asks for}.
+     */
     static boolean listsExactly(
             EvidenceQuestion question, List<Evidence.Revision> revisions, long start, Set<Long> listed) {
         DiffQuery query = question.diff();

@@ -90,7 +90,9 @@ public record Evidence(EvidenceSelection selection, List<Part> parts, boolean un
             return version >= EvidenceWriter.VERSION;
         }
 
-        /** Whether the checker chooses the rows by their kinds. Such a part of release 0.5.0 may have other records too. */
+        /**
+         * Whether the checker chooses the rows by their kinds. Such a part of release 0.5.0 may have other records too.
+         */
         boolean appliesKind() {
             return tellsOfBreaks() && question != null && question.filtersOnlyByKind();
         }
@@ -136,7 +138,10 @@ public record Evidence(EvidenceSelection selection, List<Part> parts, boolean un
         return parts.get(0).recording();
     }
 
-    /** Whether each part has a proof that nothing is missing. The {@link Verdict} says what that is worth, and until when. */
+    /**
+     * Whether each part has a proof that nothing is missing. The {@link Verdict} says what that is worth, and until
+     * when.
+     */
     public boolean complete() {
         return parts.stream().allMatch(part -> part.coverage().proves() != Coverage.Proves.NOTHING);
     }
@@ -150,7 +155,10 @@ public record Evidence(EvidenceSelection selection, List<Part> parts, boolean un
         return answer() == null ? RevealedKey.outside(selection, shown) : RevealedKey.outside(keysOfAnswer(), shown);
     }
 
-    /** The records that have entries in the file, but no row in its answer. Release 0.5.0 has added such records to its proofs. */
+    /**
+     * The records that have entries in the file, but no row in its answer. Release 0.5.0 has added such records to its
+     * proofs.
+     */
     public List<RevealedRecord> revealedRecords() {
         NavigableSet<byte[]> asked = keysOfAnswer();
         return Answer.byKey(revisions()).entrySet().stream()

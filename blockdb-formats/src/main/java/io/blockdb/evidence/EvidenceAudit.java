@@ -30,9 +30,9 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts the question of an evidence file to a database again, and compares the answers. It finds the bounds itself, and believes
- * no count, no selection, no name and no list of breaks. The caller has verified the ledgers, and that they continue the
- * file's checkpoints. So each entry that the file does show is true.
+ * Puts the question of an evidence file to a database again, and compares the answers. It finds the bounds itself, and
+ * believes no count, no selection, no name and no list of breaks. The caller has verified the ledgers, and that they
+ * continue the file's checkpoints. So each entry that the file does show is true.
  *
  * <p>Threading: one thread; used once.
  */
@@ -83,7 +83,10 @@ public final class EvidenceAudit {
         return audit.findings;
     }
 
-    /** A file of version 1 or 2 has no layout. So a shard that lacks a record could answer in place of the one that has it. */
+    /**
+     * A file of version 1 or 2 has no layout. So a shard that lacks a record could answer in place of the one that has
+     * it.
+     */
     private boolean partsAreOfTheirShards() throws IOException {
         Entry entry = Task.await(ledgers.get(0).read(ReadPoint.NOW))
                 .get(ShardLayout.TABLE, ShardsTable.key(), EntryDetail.VALUE);
@@ -259,7 +262,10 @@ public final class EvidenceAudit {
         }
     }
 
-    /** Whether the file's breaks cover a time span. Its cause may have become clearer since, as when a lag ends in a gap. */
+    /**
+     * Whether the file's breaks cover a time span. Its cause may have become clearer since, as when a lag ends in a
+     * gap.
+     */
     private static boolean covers(Recording shown, Recording.Span span, long from, long until) {
         long reached = from;
         for (Recording.Span each : shown.breaks().stream()

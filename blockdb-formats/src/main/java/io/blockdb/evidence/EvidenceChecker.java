@@ -15,7 +15,8 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Checks the data of an evidence file with only the verifier keys, as docs/internals/proof-files.md specifies. No I/O, no clock.
+ * Checks the data of an evidence file with only the verifier keys, as docs/internals/proof-files.md specifies. No I/O,
+ * no clock.
  *
  * <p>Threading: any thread.
  */

@@ -215,7 +215,10 @@ public record EvidenceQuestion(
         return point.cut() == null ? point.micros() : null;
     }
 
-    /** The time that a ledger must reach: that of the end, or without an end that of the start. Null if that moment is no time. */
+    /**
+     * The time that a ledger must reach: that of the end, or without an end that of the start. Null if that moment is
+     * no time.
+     */
     @Nullable
     Long lastTime() {
         return timeAlone(to == null ? from : to);
@@ -226,7 +229,9 @@ public record EvidenceQuestion(
         return kind != Kind.FIND && filters.size() == 1 && filters.get(0).name.equals("kind");
     }
 
-    /** Whether a proof of the writes proves the answer. It says nothing about one that has only erasures and expiries. */
+    /**
+     * Whether a proof of the writes proves the answer. It says nothing about one that has only erasures and expiries.
+     */
     boolean isAnsweredByWrites() {
         return filters.isEmpty()
                 || (filtersOnlyByKind()

@@ -46,7 +46,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes what one ledger contributes to an evidence file: its <i>part</i>. docs/internals/proof-files.md has the format.
+ * Writes what one ledger contributes to an evidence file: its <i>part</i>. docs/internals/proof-files.md has the
+ * format.
  *
  * <p>Threading: one thread. An instance writes one part.
  */
@@ -136,7 +137,8 @@ public final class EvidenceWriter {
     /**
      * Returns the part in version 4. That may add totals to the ledger.
      *
-     * @param checkpoints signs the ledger as it is. It is called after the proofs of state, so that it covers their roots
+     * @param checkpoints signs the ledger as it is. It is called after the proofs of state, so that it covers their
+     *     roots
      * @param recording that of the table from its beginning, in all shards
      * @param admin whether the caller may raise the level for totals
      */
@@ -303,7 +305,10 @@ public final class EvidenceWriter {
         });
     }
 
-    /** Key and value are written as text where they are text, so that the file can be read and searched without a program. */
+    /**
+     * Key and value are written as text where they are text, so that the file can be read and searched without a
+     * program.
+     */
     private void revision(Receipt whole, Snapshot state, Checkpoint head) throws IOException {
         Receipt receipt = rights.values() ? whole : whole.withheld();
         byte[] value = receipt.value();

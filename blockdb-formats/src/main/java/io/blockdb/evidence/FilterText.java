@@ -13,8 +13,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * The filters of a file, in the words of its verdict. Without them, the answer to a narrow question would read like that to a wide
- * one. docs/internals/verdict.md specifies the words, and the JavaScript checker has the same.
+ * The filters of a file, in the words of its verdict. Without them, the answer to a narrow question would read like
+ * that to a wide one. docs/internals/verdict.md specifies the words, and the JavaScript checker has the same.
  *
  * <p>Immutable.
  */
@@ -58,14 +58,17 @@ final class FilterText {
         return !kinds.isEmpty();
     }
 
-    /** The result of a diff or a log without rows, such as "no deletion". Only a question without filters gets "no change". */
+    /**
+     * The result of a diff or a log without rows, such as "no deletion". Only a question without filters gets "no
+     * change".
+     */
     String emptyResult() {
         return (others().isEmpty() ? "no " : "no matching ") + (namesKinds() ? String.join(" or ", kinds) : "change");
     }
 
     /**
-     * What precedes the counts of a diff. These are net effects, so a record that was deleted and entered again counts as changed.
-     * That must not read as if a question for deletions had found none.
+     * What precedes the counts of a diff. These are net effects, so a record that was deleted and entered again counts
+     * as changed. That must not read as if a question for deletions had found none.
      */
     String beforeCounts(List<AnswerRow> rows) {
         return !namesKinds()

@@ -92,7 +92,10 @@ final class Headline {
         return time == 0 || time < Objects.requireNonNullElse(from(), 0L);
     }
 
-    /** Whether a ledger ends before the period's start, or before the last time that the question names, as an old copy does. */
+    /**
+     * Whether a ledger ends before the period's start, or before the last time that the question names, as an old copy
+     * does.
+     */
     boolean endsEarly() {
         Long named = answer == null ? null : answer.question().lastTime();
         return (named != null && reach() < named) || (recording != null && isBeforeStart(reach()));

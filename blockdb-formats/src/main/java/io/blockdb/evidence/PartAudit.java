@@ -40,8 +40,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares one part of an evidence file with its ledger. It asks as any client does, and shares no selection with the writer of
- * the file. Its memory grows with the file, and not with the true answer.
+ * Compares one part of an evidence file with its ledger. It asks as any client does, and shares no selection with the
+ * writer of the file. Its memory grows with the file, and not with the true answer.
  *
  * <p>Threading: one thread; used once.
  */

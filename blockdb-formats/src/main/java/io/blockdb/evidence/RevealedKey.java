@@ -10,8 +10,8 @@ import java.util.NavigableSet;
 import java.util.stream.Stream;
 
 /**
- * The key of another record that a proof of completeness shows. Such a proof names the neighbors of its records, and the
- * separators on the way to them.
+ * The key of another record that a proof of completeness shows. Such a proof names the neighbors of its records, and
+ * the separators on the way to them.
  *
  * @param key the key, or its beginning
  * @param whole whether it is a whole key

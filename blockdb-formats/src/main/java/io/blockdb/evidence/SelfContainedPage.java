@@ -16,8 +16,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * A page that is one file, so that it works without a server. Its policy allows exactly its own script and style, by their
- * hashes, and no connection. The file contains that policy.
+ * A page that is one file, so that it works without a server. Its policy allows exactly its own script and style, by
+ * their hashes, and no connection. The file contains that policy.
  *
  * @param html the page
  * @param policy its Content-Security-Policy

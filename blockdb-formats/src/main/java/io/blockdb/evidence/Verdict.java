@@ -25,8 +25,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides the four claims of a valid evidence file, as docs/internals/verdict.md specifies. Every display prints this result, and adds no
- * judgement of its own. A claim is open until evidence establishes it.
+ * Decides the four claims of a valid evidence file, as docs/internals/verdict.md specifies. Every display prints this
+ * result, and adds no judgement of its own. A claim is open until evidence establishes it.
  *
  * <p>Immutable.
  */
@@ -111,8 +111,8 @@ public final class Verdict {
     /**
      * Decides.
      *
-     * @param covered for each ledger, the size of a checkpoint that the reader has kept, or that required witnesses have signed.
-     *     The caller has checked that it belongs to the file's history
+     * @param covered for each ledger, the size of a checkpoint that the reader has kept, or that required witnesses
+     *     have signed. The caller has checked that it belongs to the file's history
      */
     public static Verdict of(Evidence evidence, Map<LedgerId, Long> covered) throws IOException {
         return new Verdict(evidence, covered);
@@ -227,8 +227,9 @@ public final class Verdict {
     }
 
     /**
-     * How far the reader's checkpoints lie beyond the answer. An unaltered old copy agrees with every later checkpoint, so this
-     * must be said. It is not measured from the file's own checkpoint, which may be new although the answer ends long before.
+     * How far the reader's checkpoints lie beyond the answer. An unaltered old copy agrees with every later checkpoint,
+     * so this must be said. It is not measured from the file's own checkpoint, which may be new although the answer
+     * ends long before.
      */
     private String distance(ToLongFunction<Checkpoint> kept) {
         long blocks = evidence.parts().stream()

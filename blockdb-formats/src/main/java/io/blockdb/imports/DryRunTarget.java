@@ -34,8 +34,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The target of a dry run. It answers as the database would, from what the database holds and from what the import would
- * have written so far. It only reads. {@code ImportDryRunTest} compares its answers with those of the engine.
+ * The target of a dry run. It answers as the database would, from what the database holds and from what the import
+ * would have written so far. It only reads. {@code ImportDryRunTest} compares its answers with those of the engine.
  *
  * <p>The <i>state</i> of a key is {@link #ABSENT}, an odd hash of its value and expiry, or an even number that tells
  * which entry erased its value.
@@ -96,8 +96,8 @@ public final class DryRunTarget implements ImportTarget {
 
     /**
      * @param spill takes the keys that do not fit into the memory; null if there is none
-     * @param failuresOnly whether only certain failures matter. Then lookups that cannot reveal one are skipped, an operation
-     *     is accepted if the user's permissions hide its outcome, and {@link #replacing} is incomplete
+     * @param failuresOnly whether only certain failures matter. Then lookups that cannot reveal one are skipped, an
+     *     operation is accepted if the user's permissions hide its outcome, and {@link #replacing} is incomplete
      */
     public DryRunTarget(
             @Nullable ImportDatabase db,

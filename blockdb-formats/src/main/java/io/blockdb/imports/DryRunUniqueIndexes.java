@@ -68,7 +68,9 @@ final class DryRunUniqueIndexes {
         }
     }
 
-    /** For each operation of a batch, the index that refuses it, or null. A key that the batch writes frees its claims. */
+    /**
+     * For each operation of a batch, the index that refuses it, or null. A key that the batch writes frees its claims.
+     */
     List<@Nullable IndexInfo> check(List<OperationLine> operations) {
         Set<Long> written = new HashSet<>();
         for (OperationLine operation : operations) {

@@ -246,7 +246,9 @@ public final class Importer {
         return true;
     }
 
-    /** In a versioned table, a unique index may name a key's own revision because a refused row has claimed its value. */
+    /**
+     * In a versioned table, a unique index may name a key's own revision because a refused row has claimed its value.
+     */
     private boolean isInexact(RefusedException e, List<OperationLine> operations) throws IOException {
         return switch (e.reason()) {
             case DUPLICATE_KEY, INVALID -> e.operations().isEmpty();
@@ -259,8 +261,8 @@ public final class Importer {
     }
 
     /**
-     * Finds the refused operations by trying parts, in their order. A part is halved after a refusal, and doubled after a
-     * commit. So a run of refused lines takes one request each, and a run of good ones takes only a few.
+     * Finds the refused operations by trying parts, in their order. A part is halved after a refusal, and doubled after
+     * a commit. So a run of refused lines takes one request each, and a run of good ones takes only a few.
      */
     private void commitInParts(ImportBatch batch) throws IOException {
         List<OperationLine> operations = batch.operations();

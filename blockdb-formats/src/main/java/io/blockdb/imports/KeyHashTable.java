@@ -5,8 +5,8 @@ import java.nio.LongBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A number for each key, by the hash of the key. A key takes 21 to 43 bytes. A table that outgrows its share of the heap
- * moves to a {@link SpillStorage}. If that is not possible, further keys are not remembered.
+ * A number for each key, by the hash of the key. A key takes 21 to 43 bytes. A table that outgrows its share of the
+ * heap moves to a {@link SpillStorage}. If that is not possible, further keys are not remembered.
  *
  * <p>Threading: one thread at a time.
  */

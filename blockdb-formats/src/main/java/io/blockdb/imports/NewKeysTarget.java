@@ -18,8 +18,8 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * A database in which an import writes only keys that it has never had. So no record replaces a value, or revives a key that
- * was deleted, was erased or has expired. The {@link Importer} must skip what is {@link #unchanged}.
+ * A database in which an import writes only keys that it has never had. So no record replaces a value, or revives a key
+ * that was deleted, was erased or has expired. The {@link Importer} must skip what is {@link #unchanged}.
  *
  * <p>Threading: one thread at a time.
  */

@@ -5,7 +5,8 @@ import io.blockdb.text.CountFormat;
 import io.blockdb.text.Text;
 
 /**
- * Counts the lines that have the key of an earlier line. It remembers the first 786,432 keys, or fewer in a heap below 128 MB.
+ * Counts the lines that have the key of an earlier line. It remembers the first 786,432 keys, or fewer in a heap below
+ * 128 MB.
  *
  * <p>Threading: one thread at a time.
  */

@@ -26,8 +26,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The table {@code [database]} of the settings. The command line has those with a flag, too. The ranges lie within those
- * of {@link Options}.
+ * The table {@code [database]} of the settings. The command line has those with a flag, too. The ranges lie within
+ * those of {@link Options}.
  */
 public final class DatabaseSettings {
     public static final SettingTable TABLE = new SettingTable("database", "The data directory and the storage engine.");

@@ -79,7 +79,9 @@ public final class Setting<T> {
             return this;
         }
 
-        /** It makes the program run a command, or send a token or data. So only a file that the user names may set it. */
+        /**
+         * It makes the program run a command, or send a token or data. So only a file that the user names may set it.
+         */
         public Builder<T> outbound() {
             outbound = true;
             return this;

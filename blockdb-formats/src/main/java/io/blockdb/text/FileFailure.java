@@ -6,7 +6,10 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
 import java.util.Objects;
 
-/** Puts a failed file operation into words. For the usual failures, the message of the JDK has only the name of the file. */
+/**
+ * Puts a failed file operation into words. For the usual failures, the message of the JDK has only the name of the
+ * file.
+ */
 public final class FileFailure {
     private FileFailure() {}
 

@@ -16,8 +16,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All work that needs the ledger: it creates the tables, runs the relay, and loads the tables that were never compared. That happens
- * in the background and is retried, so the application starts while the ledger is down.
+ * All work that needs the ledger: it creates the tables, runs the relay, and loads the tables that were never compared.
+ * That happens in the background and is retried, so the application starts while the ledger is down.
  *
  * <p>Threading: any thread.
  */

@@ -21,8 +21,8 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records in a ledger the rows that Hibernate writes, with their users. Spring Boot creates this bean from the properties
- * {@code blockdb.*}. Without it:
+ * Records in a ledger the rows that Hibernate writes, with their users. Spring Boot creates this bean from the
+ * properties {@code blockdb.*}. Without it:
  *
  * <pre>{@code
  * EntityHistory history = EntityHistory.builder(dataSource, ledger).entities("Invoice").build();
@@ -30,11 +30,11 @@ import org.jspecify.annotations.Nullable;
  * history.start();
  * }</pre>
  *
- * <p>Each SQL table gets a table in the ledger, and each row a record with its columns as JSON. Changes travel through an
- * {@link Outbox}, so transactions commit while the ledger is down.
+ * <p>Each SQL table gets a table in the ledger, and each row a record with its columns as JSON. Changes travel through
+ * an {@link Outbox}, so transactions commit while the ledger is down.
  *
- * <p>Hibernate does not report bulk updates and SQL. Such a change is noticed at the row's next edit, or by {@link #reconcile}. The
- * ledger then records a gap, and marks the author of that edit.
+ * <p>Hibernate does not report bulk updates and SQL. Such a change is noticed at the row's next edit, or by
+ * {@link #reconcile}. The ledger then records a gap, and marks the author of that edit.
  *
  * <p>Threading: any thread.
  */
@@ -59,7 +59,9 @@ public final class EntityHistory implements AutoCloseable {
     public record Status(
             Duration lag, boolean loaded, @Nullable String problem) {}
 
-    /** Chooses what is recorded. Tables and columns have their SQL names, in lower case unless the mapping quotes them. */
+    /**
+     * Chooses what is recorded. Tables and columns have their SQL names, in lower case unless the mapping quotes them.
+     */
     public static final class Builder {
         private final DataSource source;
         private final Ledger ledger;
@@ -72,7 +74,10 @@ public final class EntityHistory implements AutoCloseable {
             this.ledger = Objects.requireNonNull(ledger, "ledger");
         }
 
-        /** Adds entities by their names or those of their classes. Each brings its whole hierarchy, and its collections' tables. */
+        /**
+         * Adds entities by their names or those of their classes. Each brings its whole hierarchy, and its collections'
+         * tables.
+         */
         public Builder entities(String... names) {
             entities.addAll(List.of(names));
             return this;
@@ -122,16 +127,17 @@ public final class EntityHistory implements AutoCloseable {
     }
 
     /**
-     * What the properties of one {@code EntityManagerFactory} must include. That factory then records from its first transaction on,
-     * and creates the outbox's SQL tables if they are missing. It refuses to start with a mapping that cannot be recorded.
+     * What the properties of one {@code EntityManagerFactory} must include. That factory then records from its first
+     * transaction on, and creates the outbox's SQL tables if they are missing. It refuses to start with a mapping that
+     * cannot be recorded.
      */
     public Map<String, Object> settings() {
         return Map.of(SettingIntegrator.SETTING, recorder);
     }
 
     /**
-     * Starts the relay and, for tables that are new to the ledger, the initial load. Call it once the schema exists. It returns at once,
-     * and a second call does nothing.
+     * Starts the relay and, for tables that are new to the ledger, the initial load. Call it once the schema exists. It
+     * returns at once, and a second call does nothing.
      *
      * @throws IllegalStateException if no factory was built with the {@link #settings}, or if this is closed
      */
@@ -155,21 +161,22 @@ public final class EntityHistory implements AutoCloseable {
     }
 
     /**
-     * Compares all rows with their records, and writes the differences without a user. Call it after bulk changes, a migration or a
-     * restore. Others may write meanwhile: it locks only rows that differ, and briefly. It {@linkplain #start starts} the relay if
-     * necessary, and returns once the ledger has the differences.
+     * Compares all rows with their records, and writes the differences without a user. Call it after bulk changes, a
+     * migration or a restore. Others may write meanwhile: it locks only rows that differ, and briefly. It
+     * {@linkplain #start starts} the relay if necessary, and returns once the ledger has the differences.
      *
      * <p>Do not call it in a transaction that has written recorded rows, because it would wait for their locks.
      *
-     * @throws LedgerException if either database fails, or if the relay cannot go on for a minute. A later call begins again
+     * @throws LedgerException if either database fails, or if the relay cannot go on for a minute. A later call begins
+     *     again
      */
     public void reconcile() {
         started().reconcile();
     }
 
     /**
-     * The records of a table in the ledger, for reading their {@linkplain Records#history history}. A value maps columns to what
-     * {@link JsonObjects#parse(byte[])} gives.
+     * The records of a table in the ledger, for reading their {@linkplain Records#history history}. A value maps
+     * columns to what {@link JsonObjects#parse(byte[])} gives.
      *
      * @throws IllegalArgumentException if Hibernate has started, and no recorded table has this name
      */
@@ -188,7 +195,10 @@ public final class EntityHistory implements AutoCloseable {
         return delivery == null ? new Status(Duration.ZERO, false, "the relay is not started") : delivery.status();
     }
 
-    /** Stops the relay and any reconciliation. Later changes wait in the outbox for the next start. Close the ledger afterwards. */
+    /**
+     * Stops the relay and any reconciliation. Later changes wait in the outbox for the next start. Close the ledger
+     * afterwards.
+     */
     @Override
     public void close() {
         Delivery running;

@@ -25,9 +25,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares all rows of some tables with their records, a page at a time and without locks. A difference may only be a change that
- * is still on its way. So each differing row is read again under its lock, and sent through the outbox behind all earlier changes of
- * it. The relay then decides whether it is a gap.
+ * Compares all rows of some tables with their records, a page at a time and without locks. A difference may only be a
+ * change that is still on its way. So each differing row is read again under its lock, and sent through the outbox
+ * behind all earlier changes of it. The relay then decides whether it is a gap.
  *
  * <p>It skips a locked row and tries again later. Even a waiter that holds no lock can be part of a deadlock in InnoDB.
  *
@@ -36,7 +36,10 @@ import org.jspecify.annotations.Nullable;
 final class Reconciliation {
     private static final int PAGE = 200;
 
-    /** After sending so many rows it waits for the relay, so that the application's changes do not queue behind a whole table. */
+    /**
+     * After sending so many rows it waits for the relay, so that the application's changes do not queue behind a whole
+     * table.
+     */
     private static final int UNRELAYED_MAX = 2000;
 
     private final RowOutbox outbox;
@@ -192,7 +195,9 @@ final class Reconciliation {
         }
     }
 
-    /** Returns how many records have no row. A key that is hashed or no text cannot be looked up, so its record stays. */
+    /**
+     * Returns how many records have no row. A key that is hashed or no text cannot be looked up, so its record stays.
+     */
     private int deleteVanished(TableReader reader, Queries queries, Map<Key, StoredRecord> records)
             throws SQLException {
         Map<String, RowChange> vanished = new LinkedHashMap<>();

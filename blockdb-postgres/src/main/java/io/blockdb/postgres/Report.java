@@ -2,7 +2,10 @@ package io.blockdb.postgres;
 
 import java.util.List;
 
-/** The result of a check, for the caller to print. Its texts quote names and keys as they are, with any control characters. */
+/**
+ * The result of a check, for the caller to print. Its texts quote names and keys as they are, with any control
+ * characters.
+ */
 public interface Report {
     boolean passed();
 

@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The author of an entry. A write on behalf of an end user has the author {@code ID/USER} or {@code ID/USER#REFERENCE},
- * where {@code ID} is the id of a principal, or empty. The ledger proves that the principal has named this user, and not
- * that the user has acted.
+ * where {@code ID} is the id of a principal, or empty. The ledger proves that the principal has named this user, and
+ * not that the user has acted.
  *
  * <p>Immutable.
  *
@@ -123,9 +123,9 @@ public record Author(String principal, String endUser, String reference) {
     /**
      * Whether a search for an author finds this one. An id finds all that its principal has written, and never an end
      * user. {@code USER} and {@code /USER} find an end user through any principal, and {@code ID/USER} through one.
-     * {@code #REFERENCE} narrows the last two. It also finds the reference with a mark of the command {@code follow}
-     * at its end, such as {@code T-17 | may include a migration}. Without a reference, {@code USER} may also be the real name
-     * of a {@linkplain #endUserOf substitute}.
+     * {@code #REFERENCE} narrows the last two. It also finds the reference with a mark of the command {@code follow} at
+     * its end, such as {@code T-17 | may include a migration}. Without a reference, {@code USER} may also be the real
+     * name of a {@linkplain #endUserOf substitute}.
      */
     public boolean matches(String wanted) {
         if (!hasEndUser()) {

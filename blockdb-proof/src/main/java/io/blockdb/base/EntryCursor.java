@@ -28,8 +28,8 @@ public interface EntryCursor extends Closeable {
     boolean last() throws IOException;
 
     /**
-     * Moves to the first entry at or after (key, sequence): the first whose key is greater, or equal with a sequence of at
-     * most {@code sequence}. {@code Long.MAX_VALUE} finds the newest entry of the key. Returns {@link #valid}.
+     * Moves to the first entry at or after (key, sequence): the first whose key is greater, or equal with a sequence of
+     * at most {@code sequence}. {@code Long.MAX_VALUE} finds the newest entry of the key. Returns {@link #valid}.
      */
     boolean seek(byte[] key, long sequence) throws IOException;
 

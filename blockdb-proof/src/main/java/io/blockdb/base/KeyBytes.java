@@ -44,7 +44,9 @@ public final class KeyBytes {
         LONG.set(to, toOffset + last, (long) LONG.get(from, fromOffset + last));
     }
 
-    /** Negative, zero or positive if the first key is less than, equal to or greater than the second, as unsigned bytes. */
+    /**
+     * Negative, zero or positive if the first key is less than, equal to or greater than the second, as unsigned bytes.
+     */
     public static int compare(byte[] a, int aOffset, int aLength, byte[] b, int bOffset, int bLength) {
         int shorter = Math.min(aLength, bLength);
         int at = shared(a, aOffset, b, bOffset, shorter);

@@ -53,8 +53,8 @@ public record LedgerPoint(
     }
 
     /**
-     * Writes the point: blocks, entries (8 bytes each), last hash (32), timestamp (8), position (32), segment and offset
-     * of the next frame (8 each).
+     * Writes the point: blocks, entries (8 bytes each), last hash (32), timestamp (8), position (32), segment and
+     * offset of the next frame (8 each).
      */
     public void encode(ByteWriter out) {
         out.i64(blocks).i64(entries).bytes(lastHash.toBytes()).i64(timestamp).bytes(position.toBytes());

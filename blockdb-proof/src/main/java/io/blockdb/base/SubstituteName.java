@@ -8,8 +8,8 @@ import java.util.HexFormat;
 import java.util.regex.Pattern;
 
 /**
- * Turns any login name into an end user, as LEDGER.md defines it. Authors are never rewritten, so this mapping must never
- * change. The clients for JavaScript and Python have it too.
+ * Turns any login name into an end user, as LEDGER.md defines it. Authors are never rewritten, so this mapping must
+ * never change. The clients for JavaScript and Python have it too.
  */
 final class SubstituteName {
 

@@ -1,8 +1,8 @@
 package io.blockdb.base;
 
 /**
- * The names of time zones that mean one offset. CST, CDT, PST, IST and BST mean several. The list does not come from the
- * JDK, because indexes and the JavaScript client depend on it.
+ * The names of time zones that mean one offset. CST, CDT, PST, IST and BST mean several. The list does not come from
+ * the JDK, because indexes and the JavaScript client depend on it.
  *
  * @hidden
  */

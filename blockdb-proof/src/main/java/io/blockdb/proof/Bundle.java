@@ -25,7 +25,8 @@ public record Bundle(List<Part> parts) {
      * What a transaction has written in one ledger. The arrays are not copied and must not be changed.
      *
      * @param outcome the receipt of its entry in {@code _tx}
-     * @param previous leaf data of the entry before its batch, if only that shows where the batch begins; otherwise null
+     * @param previous leaf data of the entry before its batch, if only that shows where the batch begins; otherwise
+     *     null
      * @param entries leaf data of its writes, in order
      * @param path proves that the block contains all these, one after the other
      */

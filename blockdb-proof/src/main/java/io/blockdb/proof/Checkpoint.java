@@ -170,7 +170,8 @@ public final class Checkpoint {
     /**
      * This checkpoint with the signatures of another one that says the same.
      *
-     * @throws IllegalArgumentException if the other one is about another tree, or there would be more than 64 signatures
+     * @throws IllegalArgumentException if the other one is about another tree, or there would be more than 64
+     *     signatures
      */
     public Checkpoint withSignaturesOf(Checkpoint other) {
         if (!Arrays.equals(signedText, other.signedText)) {

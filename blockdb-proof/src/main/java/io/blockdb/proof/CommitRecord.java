@@ -12,8 +12,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The decision to commit a transaction of a cluster with shards: its entry in {@code _tx} of its home ledger (LEDGER.md,
- * section Shards).
+ * The decision to commit a transaction of a cluster with shards: its entry in {@code _tx} of its home ledger
+ * (LEDGER.md, section Shards).
  *
  * @param entries how many entries the transaction has in the home ledger; they stand directly before the decision
  * @param digest Merkle root of their leaf data

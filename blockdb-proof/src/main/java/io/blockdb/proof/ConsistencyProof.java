@@ -63,8 +63,9 @@ public record ConsistencyProof(long oldSize, long newSize, List<Hash> path) {
     }
 
     /**
-     * Whether this proves that the tree with {@code oldRoot} is the beginning of the one with {@code newRoot} (RFC 9162,
-     * 2.1.4.2). The root at size 0 is always {@code H("")}; between equal sizes the path is empty and the roots equal.
+     * Whether this proves that the tree with {@code oldRoot} is the beginning of the one with {@code newRoot} (RFC
+     * 9162, 2.1.4.2). The root at size 0 is always {@code H("")}; between equal sizes the path is empty and the roots
+     * equal.
      */
     public boolean proves(Hash oldRoot, Hash newRoot) {
         if (oldSize < 0 || oldSize > newSize || newSize > EntryLeaf.NUMBER_MAX) {

@@ -188,8 +188,9 @@ final class Ed25519 {
      * Accepts the signatures of honest signers faster than the JDK, if the program has Bouncy Castle. It is called by
      * reflection, because this module needs only the JDK.
      *
-     * <p>Bouncy Castle multiplies the equation by the cofactor, so it accepts signatures that LEDGER.md refuses. The two
-     * equations agree if the key and R have prime order. This class accepts nothing else, and the JDK decides the rest.
+     * <p>Bouncy Castle multiplies the equation by the cofactor, so it accepts signatures that LEDGER.md refuses. The
+     * two equations agree if the key and R have prime order. This class accepts nothing else, and the JDK decides the
+     * rest.
      *
      * <p>Threading: any thread.
      */

@@ -78,7 +78,9 @@ public final class NoteKey {
         return parse(text, WITNESS, false);
     }
 
-    /** Parses a key of a policy. It has the expected type, or an unknown one. A key of an unknown type signs nothing. */
+    /**
+     * Parses a key of a policy. It has the expected type, or an unknown one. A key of an unknown type signs nothing.
+     */
     static NoteKey ofPolicy(String text, byte type) throws MalformedException {
         return parse(text, type, true);
     }

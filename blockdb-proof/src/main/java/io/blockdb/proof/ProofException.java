@@ -36,7 +36,10 @@ public final class ProofException extends Exception {
         STAMP("stamp"),
         /** In a proof of state: that a confirmed root gives this answer to the caller's question, and no other. */
         STATE("state"),
-        /** In the evidence of a moment: that its blocks are those of the caller's time, and its late transactions are in it. */
+        /**
+         * In the evidence of a moment: that its blocks are those of the caller's time, and its late transactions are in
+         * it.
+         */
         MOMENT("moment"),
         /** In the evidence of a write: that it belongs to the caller's request, and has what was sent. */
         WRITE("write");

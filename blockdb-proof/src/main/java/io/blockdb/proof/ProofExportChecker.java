@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Checks a proof export, line by line: a whole ledger in one file, with every entry, header and value, and the
- * checkpoint that commits to all of it (docs/internals/proof-export.md). It needs only the verifier keys. Its memory use grows
- * only with the number of missing values.
+ * checkpoint that commits to all of it (docs/internals/proof-export.md). It needs only the verifier keys. Its memory
+ * use grows only with the number of missing values.
  *
  * <p>The class recomputes every leaf, entries root and block hash, and the root of the tree. If all checks pass, the
  * signers vouch for exactly these entries in this order, with none left out.
@@ -52,7 +52,9 @@ public final class ProofExportChecker {
     private final MerkleTree tree = new MerkleTree();
     private final Set<String> keysOfLedger = new HashSet<>();
 
-    /** The entries whose value is missing, until an entry erases it: a bitmap for each page of sequences that has any. */
+    /**
+     * The entries whose value is missing, until an entry erases it: a bitmap for each page of sequences that has any.
+     */
     private final NavigableMap<Long, BitSet> withoutValue = new TreeMap<>();
 
     private State state = State.BEGIN;

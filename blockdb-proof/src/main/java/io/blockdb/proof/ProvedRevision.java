@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  * @param expiresAt when the entry expires, in microseconds since the Unix epoch; 0 = never
  * @param sequence number of the entry in the ledger
  * @param height number of its block
- * @param erasureSequence sequence of the entry in {@code _erasures} whose receipt shows that the value was erased; -1 if
- *     there is no such receipt
+ * @param erasureSequence sequence of the entry in {@code _erasures} whose receipt shows that the value was erased; -1
+ *     if there is no such receipt
  */
 public record ProvedRevision(
         byte[] key,

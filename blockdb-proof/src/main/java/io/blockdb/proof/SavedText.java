@@ -10,8 +10,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Undoes what mail, editors and shells do to the text of a proof (docs/internals/proof-files.md). The result goes to the strict
- * parsers, and every hash and signature is checked afterwards. So a wrong guess here cannot prove anything false.
+ * Undoes what mail, editors and shells do to the text of a proof (docs/internals/proof-files.md). The result goes to
+ * the strict parsers, and every hash and signature is checked afterwards. So a wrong guess here cannot prove anything
+ * false.
  *
  * <p>{@code tools/verify_receipt.py} and the server's {@code saved.js} follow the same rules.
  *

@@ -34,8 +34,8 @@ public final class SigningKey implements KeyHolder {
     private final byte[] publicKey;
 
     /**
-     * An Ed25519 that signs faster than that of the JDK. The server offers one as a service. It checks only the signatures
-     * that it has just made.
+     * An Ed25519 that signs faster than that of the JDK. The server offers one as a service. It checks only the
+     * signatures that it has just made.
      *
      * @hidden
      */

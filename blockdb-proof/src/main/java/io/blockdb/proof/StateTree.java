@@ -136,7 +136,10 @@ public final class StateTree {
         return end;
     }
 
-    /** Whether a text is greater than {@code pastAll(prefix)}. A search asks this at every node, so it avoids that long array. */
+    /**
+     * Whether a text is greater than {@code pastAll(prefix)}. A search asks this at every node, so it avoids that long
+     * array.
+     */
     static boolean exceedsAll(byte[] text, byte[] prefix) {
         int order = Arrays.compareUnsigned(text, 0, Math.min(text.length, prefix.length), prefix, 0, prefix.length);
         if (order != 0) {

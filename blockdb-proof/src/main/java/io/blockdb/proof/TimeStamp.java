@@ -20,8 +20,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A time stamp of a checkpoint: the response of a time-stamping authority (RFC 3161). It proves that the history existed
- * at that time. What is stamped is the SHA-256 of the checkpoint's text without the signatures, because those vary.
+ * A time stamp of a checkpoint: the response of a time-stamping authority (RFC 3161). It proves that the history
+ * existed at that time. What is stamped is the SHA-256 of the checkpoint's text without the signatures, because those
+ * vary.
  *
  * <p>An instance has the right form. {@link #verify} says whether it is true. Immutable.
  */
@@ -120,7 +121,9 @@ public final class TimeStamp {
         }
     }
 
-    /** Authorities add attribute certificates, and some that the JDK cannot read. The chain decides which are needed. */
+    /**
+     * Authorities add attribute certificates, and some that the JDK cannot read. The chain decides which are needed.
+     */
     private void readCertificates(BerValue list) throws MalformedException {
         while (list.hasNext()) {
             if (list.at(BerValue.SEQUENCE)) {

@@ -10,8 +10,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Says which witnesses must have cosigned a checkpoint (LEDGER.md, section Witnesses and timestamps). This is checked in
- * addition to the ledger's own signatures, never in their place.
+ * Says which witnesses must have cosigned a checkpoint (LEDGER.md, section Witnesses and timestamps). This is checked
+ * in addition to the ledger's own signatures, never in their place.
  *
  * <p>Immutable; may be used from any thread.
  */

@@ -36,8 +36,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Exchanges reports with other servers of this ledger, and carries out what the {@link GenerationArbiter} decides. It also keeps
- * the {@link MemberList} current. Shard 0 stands for the whole server.
+ * Exchanges reports with other servers of this ledger, and carries out what the {@link GenerationArbiter} decides. It
+ * also keeps the {@link MemberList} current. Shard 0 stands for the whole server.
  *
  * <p>Threading: any thread. Only {@link #tick}, {@link #watch}, {@link #recordMembers} and {@link #close} write files.
  */
@@ -61,7 +61,10 @@ final class GenerationMonitor {
     private final Object storing = new Object();
     private final Object comparing = new Object();
 
-    /** The addresses of the members of earlier generations. They may come back at any time, so {@code raft/MEMBERS} keeps them. */
+    /**
+     * The addresses of the members of earlier generations. They may come back at any time, so {@code raft/MEMBERS}
+     * keeps them.
+     */
     private final Set<String> former = new ConcurrentSkipListSet<>();
 
     /** The last report of each other generation. */
@@ -221,7 +224,9 @@ final class GenerationMonitor {
                 .forEach(CompletableFuture::join);
     }
 
-    /** Returns a newer generation that has a majority and could not be compared, with the reason; else an empty text. */
+    /**
+     * Returns a newer generation that has a majority and could not be compared, with the reason; else an empty text.
+     */
     private String compare(GenerationArbiter current) {
         String unsettled = "";
         synchronized (comparing) {
@@ -351,8 +356,8 @@ final class GenerationMonitor {
     }
 
     /**
-     * Called before this server serves. If it were killed without the list and then recovered, it would never call the other
-     * members. A full disk must not keep it from serving reads, so the duty tries again and reports that.
+     * Called before this server serves. If it were killed without the list and then recovered, it would never call the
+     * other members. A full disk must not keep it from serving reads, so the duty tries again and reports that.
      */
     void recordMembers() {
         try {

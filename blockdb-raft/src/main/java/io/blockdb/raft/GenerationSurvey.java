@@ -25,8 +25,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One comparison of this server's generation with another one. In each shard it reads the ledgers of the two leaders. A leader
- * counts only after a majority has confirmed it, because then it has every write that its side has acknowledged.
+ * One comparison of this server's generation with another one. In each shard it reads the ledgers of the two leaders. A
+ * leader counts only after a majority has confirmed it, because then it has every write that its side has acknowledged.
  *
  * <p>Threading: one thread. It waits for other servers.
  */

@@ -143,8 +143,8 @@ final class JoiningReplica implements LifecycleRunner.Replica {
     }
 
     /**
-     * An empty replica compresses its ledger if the leader does; a replica with blocks keeps its own choice. This must precede the
-     * first copied block, or an interrupted copy would leave compression off.
+     * An empty replica compresses its ledger if the leader does; a replica with blocks keeps its own choice. This must
+     * precede the first copied block, or an interrupted copy would leave compression off.
      */
     private void inheritPacking(Engine ledger, String leader) throws IOException {
         if (ledger.head() == null && MemberService.isPacking(replica.channels.to(leader), MemberCalls.ANSWER_MILLIS)) {

@@ -27,8 +27,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Finds the breaks that only a cluster can know of, and gives the waiting ones to all members.
  *
- * <p>A server stores its break before it forms a group. Every other server fetches the leader's breaks before it joins. So
- * whoever leads knows of a loss, also after the restored server is gone. Later breaks are passed on until they are written.
+ * <p>A server stores its break before it forms a group. Every other server fetches the leader's breaks before it joins.
+ * So whoever leads knows of a loss, also after the restored server is gone. Later breaks are passed on until they are
+ * written.
  *
  * <p>Threading: any thread.
  */
@@ -87,8 +88,8 @@ final class MemberBreaks {
     }
 
     /**
-     * A replica has copied all blocks of a leader. What its own ledger had lost is then no loss, unless the cluster has lost it
-     * too. A leader of an older release cannot tell, so the breaks stay.
+     * A replica has copied all blocks of a leader. What its own ledger had lost is then no loss, unless the cluster has
+     * lost it too. A leader of an older release cannot tell, so the breaks stay.
      */
     void beforeJoining(RaftMember replica, String leader) throws IOException {
         List<Break> ofLeader = MemberService.breaks(replica.channels.to(leader), MemberCalls.ANSWER_MILLIS);
@@ -104,7 +105,10 @@ final class MemberBreaks {
         }
     }
 
-    /** A replica is about to form its group. A recovery is a break, unless a majority of the former group brings its logs. */
+    /**
+     * A replica is about to form its group. A recovery is a break, unless a majority of the former group brings its
+     * logs.
+     */
     void beforeForming(RaftMember replica, @Nullable FormerLog log) throws IOException {
         Breaks breaks = of(replica);
         LedgerPoint head = Objects.requireNonNull(replica.engine().head());

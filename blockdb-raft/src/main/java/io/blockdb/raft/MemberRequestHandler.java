@@ -128,7 +128,10 @@ final class MemberRequestHandler implements MemberService.Handler {
                 intent);
     }
 
-    /** A replica that has failed or pauses agrees to nothing. Older members see that in its problem, which names the cause. */
+    /**
+     * A replica that has failed or pauses agrees to nothing. Older members see that in its problem, which names the
+     * cause.
+     */
     private MemberIntent intent() {
         boolean hindered = member.failure() != null
                 || member.delay() != null

@@ -58,11 +58,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A member of a cluster: a database whose writes are ordered by Raft and applied on every member. With shards, a
- * server has one for each shard that it holds ({@link ShardedMember}).
+ * A member of a cluster: a database whose writes are ordered by Raft and applied on every member. With shards, a server
+ * has one for each shard that it holds ({@link ShardedMember}).
  *
- * <p>{@link #start} returns at once. The node then finds its way into a group ({@link LifecycleRunner}); until it is in, {@link #database}
- * throws and {@link #waitingFor} says why.
+ * <p>{@link #start} returns at once. The node then finds its way into a group ({@link LifecycleRunner}); until it is
+ * in, {@link #database} throws and {@link #waitingFor} says why.
  *
  * <p>Files: the database's, and {@code raft/} beside them with the Raft log, this member's id and {@link AppliedPoint}.
  *
@@ -382,7 +382,10 @@ public final class RaftMember implements AutoCloseable {
         return delay == null ? config.clock().refusal() : String.valueOf(delay.getMessage());
     }
 
-    /** Sets what adds the two parts of this server's {@code MemberCondition}. Each gives an empty text while all is well. */
+    /**
+     * Sets what adds the two parts of this server's {@code MemberCondition}. Each gives an empty text while all is
+     * well.
+     */
     public void reportCondition(Supplier<String> fault, Supplier<String> warning) {
         host.reportCondition(fault, warning);
     }
@@ -393,8 +396,8 @@ public final class RaftMember implements AutoCloseable {
     }
 
     /**
-     * Asks the program that runs another member, which answers with what it gave to {@link #answerWith}. The future fails if there is
-     * no such member, or no answer.
+     * Asks the program that runs another member, which answers with what it gave to {@link #answerWith}. The future
+     * fails if there is no such member, or no answer.
      */
     public CompletableFuture<byte[]> ask(String nodeId, byte[] question) {
         return forwarder.forward(nodeId, question);
@@ -456,7 +459,10 @@ public final class RaftMember implements AutoCloseable {
         return reason.isEmpty() ? faultMonitor.lag() : reason;
     }
 
-    /** As {@link #problem}, or why this member still needs the others for something else. Empty if the next one may stop. */
+    /**
+     * As {@link #problem}, or why this member still needs the others for something else. Empty if the next one may
+     * stop.
+     */
     public String notReadyReason() {
         String problem = problem();
         return problem.isEmpty() && !keys.isSettled() ? "waiting for another member to introduce its key" : problem;
@@ -488,8 +494,8 @@ public final class RaftMember implements AutoCloseable {
     }
 
     /**
-     * A checkpoint with the signatures of a majority of the members. It covers what this member has applied: wait for {@link
-     * #awaitCurrent} first to have it cover all writes that were completed before.
+     * A checkpoint with the signatures of a majority of the members. It covers what this member has applied: wait for
+     * {@link #awaitCurrent} first to have it cover all writes that were completed before.
      *
      * @throws io.blockdb.db.CannotSignException if a majority cannot sign
      */
@@ -497,7 +503,9 @@ public final class RaftMember implements AutoCloseable {
         return cosignedCheckpoint(engine().publishedBlocks(), QuorumSigner.ALL);
     }
 
-    /** A checkpoint of at least some blocks, which this member has. It has that many signatures, or those of a majority. */
+    /**
+     * A checkpoint of at least some blocks, which this member has. It has that many signatures, or those of a majority.
+     */
     public Checkpoint cosignedCheckpoint(long blocks, int signatures) throws IOException {
         return signer.covering(database(), blocks, signatures);
     }
@@ -512,7 +520,9 @@ public final class RaftMember implements AutoCloseable {
         return reads.awaitCurrent();
     }
 
-    /** How long ago this member last had applied everything that was committed; {@link Long#MAX_VALUE} if it never had. */
+    /**
+     * How long ago this member last had applied everything that was committed; {@link Long#MAX_VALUE} if it never had.
+     */
     public long lagMillis() {
         return reads.lagMillis();
     }
@@ -533,8 +543,8 @@ public final class RaftMember implements AutoCloseable {
     }
 
     /**
-     * All members, this one first. Works without a majority, and takes at most about a second: a member that does not answer is
-     * listed with what is known of it.
+     * All members, this one first. Works without a majority, and takes at most about a second: a member that does not
+     * answer is listed with what is known of it.
      */
     public List<MemberStatus> members() {
         return peerDirectory.members();
@@ -546,8 +556,8 @@ public final class RaftMember implements AutoCloseable {
     }
 
     /**
-     * Waits until all members that answer have overwritten an erased value and deleted it from their Raft logs, or until the time is
-     * over. Returns how far each member is.
+     * Waits until all members that answer have overwritten an erased value and deleted it from their Raft logs, or
+     * until the time is over. Returns how far each member is.
      *
      * @param erasure the result of {@link BlockDb#erase} on this member
      */
@@ -556,8 +566,8 @@ public final class RaftMember implements AutoCloseable {
     }
 
     /**
-     * Adds a running server to the cluster, and returns when the change is committed. Adding a member again under the same address
-     * succeeds.
+     * Adds a running server to the cluster, and returns when the change is committed. Adding a member again under the
+     * same address succeeds.
      *
      * @throws MemberRefusedException if the server cannot be added, and why
      */

@@ -16,8 +16,8 @@ import java.util.stream.IntStream;
 import org.apache.ratis.protocol.RaftPeer;
 
 /**
- * Carries the questions of the program that runs this member to another one. An answer may take long, but nobody waits for
- * a member that is silent and does not lead.
+ * Carries the questions of the program that runs this member to another one. An answer may take long, but nobody waits
+ * for a member that is silent and does not lead.
  *
  * <p>Threading: {@link #tick} in one thread at a time; {@link #forward} in any.
  */

@@ -16,8 +16,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Forms the groups of the shards while a cluster is formed. The server with the best copy of a shard forms its group: in a
- * new or restored cluster that is one server for all, and after a recovery it may be another one for each.
+ * Forms the groups of the shards while a cluster is formed. The server with the best copy of a shard forms its group:
+ * in a new or restored cluster that is one server for all, and after a recovery it may be another one for each.
  *
  * <p>This happens only while all peers answer and none belongs to a cluster. So a shard whose members are away is never
  * replaced by an older copy. The group of shard 0 comes last.

@@ -14,8 +14,8 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiFunction;
 
 /**
- * An interface that every replica of every shard offers. A call goes to this server's replica if it has one, and otherwise
- * to another member. The interface must follow the rules of {@link Calls}.
+ * An interface that every replica of every shard offers. A call goes to this server's replica if it has one, and
+ * otherwise to another member. The interface must follow the rules of {@link Calls}.
  *
  * <p>Threading: any thread. Calls block.
  *

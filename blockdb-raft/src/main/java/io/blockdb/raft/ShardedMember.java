@@ -44,10 +44,11 @@ import org.apache.ratis.util.FileUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member of a cluster with shards. It holds some of them, knows where the others are, and moves them while it leads shard 0.
+ * A member of a cluster with shards. It holds some of them, knows where the others are, and moves them while it leads
+ * shard 0.
  *
- * <p>With read-only options it changes nothing in the data directory, and keeps the files of Raft in a temporary one. It must
- * then have all shards, and no peers.
+ * <p>With read-only options it changes nothing in the data directory, and keeps the files of Raft in a temporary one.
+ * It must then have all shards, and no peers.
  *
  * <p>Threading: any thread.
  */
@@ -76,7 +77,8 @@ public final class ShardedMember implements AutoCloseable {
     private volatile boolean placed;
 
     /**
-     * Creates a member that does not run yet. All shards share the memory and the open files that the options give one database.
+     * Creates a member that does not run yet. All shards share the memory and the open files that the options give one
+     * database.
      *
      * @throws IOException if the port is taken, or the JVM has too little direct memory
      */
@@ -205,8 +207,8 @@ public final class ShardedMember implements AutoCloseable {
     }
 
     /**
-     * Offers an interface on every replica of this server, and returns the way to call it on any shard. All members must offer
-     * the same interfaces.
+     * Offers an interface on every replica of this server, and returns the way to call it on any shard. All members
+     * must offer the same interfaces.
      *
      * @param patience how long a caller waits for another member
      * @param implementation makes the implementation for one call, from the number of a shard and its replica
@@ -251,8 +253,9 @@ public final class ShardedMember implements AutoCloseable {
     /**
      * Why the next member may not be stopped yet; empty if this one holds and follows all that it should.
      *
-     * <p>That is each shard that has this member as a voter, also under an id that it has lost. After its start it is also each
-     * shard that is planned for it. Later moves do not count, or a change of the members would make all unready at once.
+     * <p>That is each shard that has this member as a voter, also under an id that it has lost. After its start it is
+     * also each shard that is planned for it. Later moves do not count, or a change of the members would make all
+     * unready at once.
      */
     public String notReadyReason() throws IOException {
         ClusterTopology topology = lastTopology();

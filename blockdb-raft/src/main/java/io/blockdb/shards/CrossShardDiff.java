@@ -18,7 +18,10 @@ import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Merges the changes of all shards between two cuts. The result lacks large values, and may have more records than a page. */
+/**
+ * Merges the changes of all shards between two cuts. The result lacks large values, and may have more records than a
+ * page.
+ */
 record CrossShardDiff(ShardRouter router, @Nullable DatedCut from, DatedCut to, Consumer<String> warnings) {
     private static final int PAGE_MIN = 8;
 
@@ -111,7 +114,10 @@ record CrossShardDiff(ShardRouter router, @Nullable DatedCut from, DatedCut to, 
                 pages.stream().mapToLong(DiffPage::examined).sum());
     }
 
-    /** Totals cannot be cut at a key. So they go from shard to shard, and a position begins with the number of its shard. */
+    /**
+     * Totals cannot be cut at a key. So they go from shard to shard, and a position begins with the number of its
+     * shard.
+     */
     private DiffPage totals(DiffQuery query) throws IOException {
         int shards = router.layout().count();
         byte[] next = Objects.requireNonNullElse(query.position(), new byte[1]);

@@ -54,7 +54,10 @@ public final class CrossShardReads {
     /** A cut at a time is closed if the clocks of the leaders differed by less than this. */
     private static final long SKEW_MICROS = MomentProof.SLACK_MICROS;
 
-    /** The first step of {@link #beforeLate}. An idle shard ends its part of a transaction about this long after the commit. */
+    /**
+     * The first step of {@link #beforeLate}. An idle shard ends its part of a transaction about this long after the
+     * commit.
+     */
     private static final long STEP_BACK_MICROS = 50_000;
 
     /** After so many rounds with different results, a read of several keys locks them. */
@@ -87,10 +90,12 @@ public final class CrossShardReads {
     }
 
     /**
-     * A closed cut: it has each transaction whole or not at all, and every write that was acknowledged before this call.
+     * A closed cut: it has each transaction whole or not at all, and every write that was acknowledged before this
+     * call.
      *
      * <p>All shards are asked twice. The true state between the two rounds is closed, so blocks of the first round need
-     * nothing that the second one lacks. Later blocks are dropped while they do, which ends at that state at the latest.
+     * nothing that the second one lacks. Later blocks are dropped while they do, which ends at that state at the
+     * latest.
      */
     public Cut cut() throws IOException {
         return closed(ShardReader.NOW, ShardReader.NOW);
@@ -150,7 +155,10 @@ public final class CrossShardReads {
                 .toList();
     }
 
-    /** A cut within the given one that precedes the commits of all its {@link #late} transactions. Without any, the cut itself. */
+    /**
+     * A cut within the given one that precedes the commits of all its {@link #late} transactions. Without any, the cut
+     * itself.
+     */
     Cut beforeLate(TableName table, Cut cut) throws IOException {
         Set<String> late = Set.copyOf(late(table, cut));
         if (late.isEmpty()) {
@@ -218,8 +226,8 @@ public final class CrossShardReads {
     }
 
     /**
-     * Holds the keys with parts that only read. They may be aborted at any time, so two rounds must still agree. Each part
-     * is a transaction of its own that is older than all others: it waits for them, and they give way to it.
+     * Holds the keys with parts that only read. They may be aborted at any time, so two rounds must still agree. Each
+     * part is a transaction of its own that is older than all others: it waits for them, and they give way to it.
      */
     private @Nullable Cut readLocked(TableName table, Map<Integer, List<byte[]>> keys) throws IOException {
         List<Integer> shards = List.copyOf(keys.keySet());

@@ -20,8 +20,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Merges the searches of all shards. With an order or groups, positions of all shards compare with each other. Otherwise a
- * search goes from shard to shard, and a position begins with the number of its shard.
+ * Merges the searches of all shards. With an order or groups, positions of all shards compare with each other.
+ * Otherwise a search goes from shard to shard, and a position begins with the number of its shard.
  */
 public final class CrossShardSearch {
     /**

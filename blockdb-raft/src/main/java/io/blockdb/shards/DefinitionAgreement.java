@@ -34,9 +34,9 @@ import org.slf4j.LoggerFactory;
 /**
  * What one member knows about whether all shards have the same definitions, and what it refuses until they do.
  *
- * <p>Definitions differ only after a shard has lost blocks, and a cluster takes such a shard only while it is formed. So a
- * member compares each shard once after its start. From then on it reads only the definitions that differed. Nothing is
- * stored: a shard that was not compared yet takes no writes, and nothing is erased by age.
+ * <p>Definitions differ only after a shard has lost blocks, and a cluster takes such a shard only while it is formed.
+ * So a member compares each shard once after its start. From then on it reads only the definitions that differed.
+ * Nothing is stored: a shard that was not compared yet takes no writes, and nothing is erased by age.
  *
  * <p>Threading: any thread. Methods that throw {@link IOException} may block.
  */
@@ -158,7 +158,9 @@ public final class DefinitionAgreement {
                 .toList();
     }
 
-    /** Reads a definition again. A difference ends only if all shards that were compared, or had a part in it, answer. */
+    /**
+     * Reads a definition again. A difference ends only if all shards that were compared, or had a part in it, answer.
+     */
     private void refresh(Definition.Id id, Collection<Integer> needed) throws IOException {
         List<Integer> shards = reachable(needed);
         DefinitionVersions known = differences.get(id);
@@ -204,7 +206,9 @@ public final class DefinitionAgreement {
 
     // ---- Settling
 
-    /** Reads some differences again, and copies the newest versions to the shards that may get them without an admin. */
+    /**
+     * Reads some differences again, and copies the newest versions to the shards that may get them without an admin.
+     */
     void catchUp(Predicate<DefinitionVersions> which, Runnable progress) throws IOException {
         // One copy can make another possible: a table stays erasable until its erase_after is off.
         for (boolean copied = true; copied; ) {
@@ -223,7 +227,10 @@ public final class DefinitionAgreement {
         return difference.safeToCopy() == null || refusedCopies.contains(difference.id());
     }
 
-    /** Returns whether the definition has changed. A shard that was not read may have a newer version, so all must take part. */
+    /**
+     * Returns whether the definition has changed. A shard that was not read may have a newer version, so all must take
+     * part.
+     */
     private boolean copy(Definition.Id id) throws IOException {
         copying.lock();
         try {
@@ -324,8 +331,8 @@ public final class DefinitionAgreement {
     }
 
     /**
-     * Must return before a value of a table is erased in a shard. Shard 0 decides every hold and period. So a third shard can
-     * know more only if shard 0 has lost blocks, and no admin has checked the holds since.
+     * Must return before a value of a table is erased in a shard. Shard 0 decides every hold and period. So a third
+     * shard can know more only if shard 0 has lost blocks, and no admin has checked the holds since.
      *
      * @throws NotServedException if another shard may protect the value
      */

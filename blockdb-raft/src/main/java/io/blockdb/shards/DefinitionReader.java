@@ -60,8 +60,8 @@ record DefinitionReader(ShardRouter router) {
     }
 
     /**
-     * The versions of a definition. A change that is being committed is in all of them or in none: shard 0 decides it, and is the
-     * same before and after the others are read. Each read first ends the parts that are decided.
+     * The versions of a definition. A change that is being committed is in all of them or in none: shard 0 decides it,
+     * and is the same before and after the others are read. Each read first ends the parts that are decided.
      *
      * @param shards in their order, beginning with shard 0
      */
@@ -90,8 +90,8 @@ record DefinitionReader(ShardRouter router) {
     }
 
     /**
-     * Each change is a transaction of all shards. So a shard is ahead if it has committed the other's last change, while the other
-     * lacks its own. That needs neither a clock nor the record of a restore.
+     * Each change is a transaction of all shards. So a shard is ahead if it has committed the other's last change,
+     * while the other lacks its own. That needs neither a clock nor the record of a restore.
      */
     private boolean isNewer(Version one, Version other) throws IOException {
         if (!other.hasEntry()) {

@@ -80,8 +80,8 @@ record DefinitionVersions(List<Version> all, @Nullable Version newest) {
     }
 
     /**
-     * The version that all shards may get without an admin, or null. Clients see the definitions of shard 0. So that shard
-     * only gets what it lacks, and nothing that it lists is loosened or replaced.
+     * The version that all shards may get without an admin, or null. Clients see the definitions of shard 0. So that
+     * shard only gets what it lacks, and nothing that it lists is loosened or replaced.
      */
     @Nullable
     Version safeToCopy() {

@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Ends the parts that a coordinator has left open. The leader of each shard does that for its own. The home decides, so a
- * recovery that comes too early costs an attempt and nothing else.
+ * Ends the parts that a coordinator has left open. The leader of each shard does that for its own. The home decides, so
+ * a recovery that comes too early costs an attempt and nothing else.
  *
  * <p>Threading: one thread at a time.
  */
@@ -78,7 +78,9 @@ final class InDoubtResolver {
         return problem;
     }
 
-    /** An attempt gets as much time as all before it took, so that a large transaction is not aborted again and again. */
+    /**
+     * An attempt gets as much time as all before it took, so that a large transaction is not aborted again and again.
+     */
     private long timeoutFor(OpenPart part) {
         return Math.max(
                 PATIENCE_NANOS,

@@ -65,8 +65,8 @@ record LocalShardReader(LocalParticipant replica) implements ShardReader {
     /**
      * One table of this shard at a cut.
      *
-     * @param late the keys that open parts write whose decision is in the cut, each with the snapshot after its part. The
-     *     key was locked until then, so that snapshot has no other change of it
+     * @param late the keys that open parts write whose decision is in the cut, each with the snapshot after its part.
+     *     The key was locked until then, so that snapshot has no other change of it
      * @param lateTables all tables of clients that these parts write to
      */
     private record Moment(Snapshot base, NavigableMap<byte[], Snapshot> late, Set<TableName> lateTables) {
@@ -120,7 +120,9 @@ record LocalShardReader(LocalParticipant replica) implements ShardReader {
         return new Moment(base, late, lateTables);
     }
 
-    /** The parts that are open in a cut which has their commit, and write something that is read. All are finished now. */
+    /**
+     * The parts that are open in a cut which has their commit, and write something that is read. All are finished now.
+     */
     private List<OpenPart> lateParts(Footprint read, Snapshot base, Cut cut) throws IOException {
         List<OpenPart> parts = replica.writing(read, base);
         List<Optional<OutcomeEntry>> decisions = replica.resolveIfDecided(parts);

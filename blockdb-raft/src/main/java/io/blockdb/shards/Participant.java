@@ -30,7 +30,8 @@ interface Participant {
     /**
      * Ends a part.
      *
-     * @param urgent whether somebody waits for it. Otherwise it may wait a moment to share a round of Raft with another write
+     * @param urgent whether somebody waits for it. Otherwise it may wait a moment to share a round of Raft with another
+     *     write
      */
     @Calls.ReleasedAs("end")
     void resolve(Operation.EndPart step, boolean urgent) throws IOException;

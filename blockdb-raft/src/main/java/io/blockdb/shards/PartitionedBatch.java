@@ -41,7 +41,10 @@ final class PartitionedBatch {
         this.requestId = requestId;
     }
 
-    /** Divides a batch whose conditions are about keys. Those on rights would add shard 0 to every batch, and are left out. */
+    /**
+     * Divides a batch whose conditions are about keys. Those on rights would add shard 0 to every batch, and are left
+     * out.
+     */
     static PartitionedBatch of(ShardLayout layout, WriteBatch batch) {
         PartitionedBatch partitioned = new PartitionedBatch(layout, batch.author(), batch.requestId());
         batch.operations().forEach(partitioned::write);

@@ -19,8 +19,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates and changes tables, indexes, rules and holds in all shards, each by one transaction of all shards. Shard 0 is the
- * home of an admin's change.
+ * Creates and changes tables, indexes, rules and holds in all shards, each by one transaction of all shards. Shard 0 is
+ * the home of an admin's change.
  *
  * <p>Threading: any thread. Calls block.
  */
@@ -70,7 +70,10 @@ record SchemaChanges(ShardRouter router, TwoPhaseCoordinator coordinator, CrossS
         }
     }
 
-    /** Whether shard 0 can tell alone that a command only repeats an earlier one. A repeated release or deletion is an error. */
+    /**
+     * Whether shard 0 can tell alone that a command only repeats an earlier one. A repeated release or deletion is an
+     * error.
+     */
     private boolean areInForce(List<Operation> definitions) throws IOException {
         for (Operation each : definitions) {
             if (each instanceof Operation.ReleaseHold
@@ -105,10 +108,11 @@ record SchemaChanges(ShardRouter router, TwoPhaseCoordinator coordinator, CrossS
     }
 
     /**
-     * Takes the shards that are behind one step towards the version that is safe to copy. Returns false if it has changed since it was read.
+     * Takes the shards that are behind one step towards the version that is safe to copy. Returns false if it has
+     * changed since it was read.
      *
-     * <p>A batch cannot have a condition on a system table. So the home is a shard that writes nothing. The others lock the
-     * definition with their parts, and it is read again before the commit.
+     * <p>A batch cannot have a condition on a system table. So the home is a shard that writes nothing. The others lock
+     * the definition with their parts, and it is read again before the commit.
      */
     boolean copy(DefinitionVersions difference) throws IOException {
         Version goal = Objects.requireNonNull(difference.safeToCopy());

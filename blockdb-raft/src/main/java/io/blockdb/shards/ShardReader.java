@@ -23,8 +23,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The reads of one shard. Every call can be repeated. Without a cut, a read sees every write that was acknowledged before
- * it.
+ * The reads of one shard. Every call can be repeated. Without a cut, a read sees every write that was acknowledged
+ * before it.
  */
 @Calls.ReleasedAs("Source")
 interface ShardReader {
@@ -53,7 +53,9 @@ interface ShardReader {
     /** The block and the author of an entry. */
     record Origin(BlockInfo block, String author) {}
 
-    /** Which revisions of a key to read: the arguments of {@link Snapshot#history(TableName, byte[], long, int, long)}. */
+    /**
+     * Which revisions of a key to read: the arguments of {@link Snapshot#history(TableName, byte[], long, int, long)}.
+     */
     record HistoryRange(TableName table, byte[] key, long from, int countMax, long bytesMax) {}
 
     /** A revision. A delete has neither a value nor an erasure. */

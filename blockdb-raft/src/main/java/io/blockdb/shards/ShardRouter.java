@@ -19,7 +19,9 @@ interface ShardRouter {
     /** Makes a step of two-phase commit. It may run twice. */
     <R> R step(int shard, Call<Participant, R> call) throws IOException;
 
-    /** Makes one attempt at {@link Participant#admit}, and returns at once. What depends on the future must not block. */
+    /**
+     * Makes one attempt at {@link Participant#admit}, and returns at once. What depends on the future must not block.
+     */
     CompletableFuture<Void> admit(int shard, long bytes) throws IOException;
 
     /** Makes one attempt at {@link Participant#submitAll}. A replica of this server may complete the replies later. */

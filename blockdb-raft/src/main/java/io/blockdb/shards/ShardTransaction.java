@@ -30,8 +30,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@link Transaction} over all shards. It reads the newest state of each key, and its commit checks that none of them has
- * changed. So what it has read fits together only if the commit succeeds. A read-only one reads a closed cut instead.
+ * A {@link Transaction} over all shards. It reads the newest state of each key, and its commit checks that none of them
+ * has changed. So what it has read fits together only if the commit succeeds. A read-only one reads a closed cut
+ * instead.
  *
  * <p>Threading: one thread at a time. Calls block.
  */

@@ -282,8 +282,9 @@ public final class Shards {
     }
 
     /**
-     * As {@link BlockDb#writeAsync}, for a batch whose conditions are about keys. No thread waits for a small batch whose
-     * shards this member holds, unless a prepared part is in its way. Shard 0 has the transaction locks for all keys.
+     * As {@link BlockDb#writeAsync}, for a batch whose conditions are about keys. No thread waits for a small batch
+     * whose shards this member holds, unless a prepared part is in its way. Shard 0 has the transaction locks for all
+     * keys.
      */
     CompletableFuture<ShardCommit> write(WriteBatch batch, Executor answers) throws IOException {
         return first().openDatabase()
@@ -352,8 +353,8 @@ public final class Shards {
     }
 
     /**
-     * Completes once no committed transaction has yet to write a key into this member's replica, which must be current. A
-     * read of that one key is linearizable afterwards.
+     * Completes once no committed transaction has yet to write a key into this member's replica, which must be current.
+     * A read of that one key is linearizable afterwards.
      */
     CompletableFuture<List<Optional<OutcomeEntry>>> awaitWritten(int shard, TableName table, byte[] key)
             throws IOException {

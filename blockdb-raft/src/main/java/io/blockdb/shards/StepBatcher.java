@@ -17,8 +17,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Sends steps of two-phase commit to one shard. The steps that arrive during a call share the next one.
  *
- * <p>A shared call waits for no lock, and is not repeated. A step that needs more is {@link StepReply.Deferred deferred}, so it
- * holds up no other step.
+ * <p>A shared call waits for no lock, and is not repeated. A step that needs more is
+ * {@link StepReply.Deferred deferred}, so it holds up no other step.
  *
  * <p>Threading: any thread. One worker at a time makes the calls.
  */

@@ -41,16 +41,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Commits transactions over several shards in two phases. Any member coordinates the transactions of its own clients. It
- * stores nothing: if it stops, {@link InDoubtResolver} ends what it has left open.
+ * Commits transactions over several shards in two phases. Any member coordinates the transactions of its own clients.
+ * It stores nothing: if it stops, {@link InDoubtResolver} ends what it has left open.
  *
- * <p>Transactions share their calls and rounds through {@link StepBatcher}s. Only a deferred step and a failure need a thread.
+ * <p>Transactions share their calls and rounds through {@link StepBatcher}s. Only a deferred step and a failure need a
+ * thread.
  *
- * <p>A transaction waits for the throttles of its shards before it locks anything. A step that waited for one would keep the
- * other parts open, and {@link InDoubtResolver} would abort them.
+ * <p>A transaction waits for the throttles of its shards before it locks anything. A step that waited for one would
+ * keep the other parts open, and {@link InDoubtResolver} would abort them.
  *
- * <p>Threading: any thread. Methods without a future block. What follows a step runs in the committing thread of a shard, and
- * must not block.
+ * <p>Threading: any thread. Methods without a future block. What follows a step runs in the committing thread of a
+ * shard, and must not block.
  */
 final class TwoPhaseCoordinator {
     private static final Logger LOG = LoggerFactory.getLogger(TwoPhaseCoordinator.class);
@@ -121,7 +122,9 @@ final class TwoPhaseCoordinator {
         return written.whenCompleteAsync((commit, failure) -> {}, answers).exceptionallyCompose(failure -> written);
     }
 
-    /** Checks the limits of a batch, and completes when the throttle of each shard that it writes to has let it pass. */
+    /**
+     * Checks the limits of a batch, and completes when the throttle of each shard that it writes to has let it pass.
+     */
     private CompletableFuture<Void> admit(PartitionedBatch partitioned) {
         partitioned.checkLimits();
         List<CompletableFuture<Void>> turns = new ArrayList<>();
@@ -144,7 +147,9 @@ final class TwoPhaseCoordinator {
                         : CompletableFuture.failedFuture(failure));
     }
 
-    /** Goes on after a refused attempt. The next ones share no calls, because they will probably have to wait for locks. */
+    /**
+     * Goes on after a refused attempt. The next ones share no calls, because they will probably have to wait for locks.
+     */
     private ShardCommit retry(PartitionedBatch batch, long age, long begin, RefusedException first) throws IOException {
         RefusedException refusal = first;
         for (int attempt = 0;
@@ -168,8 +173,8 @@ final class TwoPhaseCoordinator {
     /**
      * Makes one attempt, and returns as soon as the home has decided.
      *
-     * @throws OutcomeUnknownException if the home does not say what it has decided. After any other failure the transaction
-     *     will never be committed
+     * @throws OutcomeUnknownException if the home does not say what it has decided. After any other failure the
+     *     transaction will never be committed
      */
     ShardCommit commit(String id, long age, PartitionedBatch partitioned) throws IOException {
         Task.await(admit(partitioned));
@@ -177,7 +182,8 @@ final class TwoPhaseCoordinator {
     }
 
     /**
-     * Makes one attempt, which commits only if a condition holds while all parts are locked. Other transactions give way to it.
+     * Makes one attempt, which commits only if a condition holds while all parts are locked. Other transactions give
+     * way to it.
      *
      * @return whether it has committed. The parts have then ended, as far as their shards answer
      */
@@ -330,7 +336,9 @@ final class TwoPhaseCoordinator {
                 cause);
     }
 
-    /** Ends the parts of a transaction that will never be committed. Waits, so that the next attempt does not meet them. */
+    /**
+     * Ends the parts of a transaction that will never be committed. Waits, so that the next attempt does not meet them.
+     */
     private void release(String id, List<Integer> shards) throws IOException {
         resolveNow(new Operation.EndPart(id, Operation.EndPart.ABORTED), shards);
     }
@@ -376,7 +384,9 @@ final class TwoPhaseCoordinator {
         router.each(shards, shard -> resolve(shard, new Operation.EndPart(id, decided.forParts()), true));
     }
 
-    /** The answer to a refused batch: that of an earlier transaction if the batch repeats it, and otherwise the refusal. */
+    /**
+     * The answer to a refused batch: that of an earlier transaction if the batch repeats it, and otherwise the refusal.
+     */
     private ShardCommit repeated(PartitionedBatch batch, RefusedException refusal) throws IOException {
         int home = batch.home();
         ShardReadWriteSet readWriteSet = batch.readWriteSet(home);
@@ -440,7 +450,10 @@ final class TwoPhaseCoordinator {
                 .allMatch(operation -> operation instanceof Operation.Put put && !versioned.contains(put.table()));
     }
 
-    /** The decision to commit a transaction, or null if there is none so far. The id does not name the home, so all shards are asked. */
+    /**
+     * The decision to commit a transaction, or null if there is none so far. The id does not name the home, so all
+     * shards are asked.
+     */
     @Nullable
     OutcomeEntry decision(String id) throws IOException {
         return committed(outcomes(id));
@@ -451,8 +464,8 @@ final class TwoPhaseCoordinator {
     }
 
     /**
-     * The entry which shows that a transaction was committed, or null if there is none so far. That is its decision. If a
-     * recovery has lost the decision, it is the end of a part that was written.
+     * The entry which shows that a transaction was committed, or null if there is none so far. That is its decision. If
+     * a recovery has lost the decision, it is the end of a part that was written.
      */
     @Nullable
     OutcomeEntry commitOf(String id) throws IOException {

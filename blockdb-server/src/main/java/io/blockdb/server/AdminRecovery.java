@@ -25,8 +25,9 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 
 /**
- * The way back into a cluster whose admins have lost their credentials. The owner of a member's directory creates the file {@code
- * RECOVER_ADMIN} there. The member then adds an admin, and puts its token into {@code admin.token}. No request can cause this.
+ * The way back into a cluster whose admins have lost their credentials. The owner of a member's directory creates the
+ * file {@code RECOVER_ADMIN} there. The member then adds an admin, and puts its token into {@code admin.token}. No
+ * request can cause this.
  */
 record AdminRecovery(Node node, Path directory, SecurityLog trail) {
     private static final String REQUEST = "RECOVER_ADMIN";

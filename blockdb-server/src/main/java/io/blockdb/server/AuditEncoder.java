@@ -9,8 +9,8 @@ import java.time.ZoneOffset;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Formats the security log like the log, in less time than Logback's encoders. Each line of a message becomes a line of its
- * own. Messages have no other control characters, because the trail escapes its input.
+ * Formats the security log like the log, in less time than Logback's encoders. Each line of a message becomes a line of
+ * its own. Messages have no other control characters, because the trail escapes its input.
  *
  * <p>Threading: any thread.
  */

@@ -21,8 +21,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes the security log to its own file. Logback's appenders silently drop a line that they cannot write. This one throws
- * if the line records a read, so that the read is refused. Any other such line goes to the server's log.
+ * Writes the security log to its own file. Logback's appenders silently drop a line that they cannot write. This one
+ * throws if the line records a read, so that the read is refused. Any other such line goes to the server's log.
  *
  * <p>Threading: any thread.
  */

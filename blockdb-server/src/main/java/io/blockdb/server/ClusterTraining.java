@@ -28,9 +28,9 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 
 /**
- * Runs the three members that {@code blockdb-cli init} has prepared, in this process and on free ports of the loopback. So
- * they have TLS, authentication and a secret, as in production. Each gets writes and reads through HTTP and gRPC, and two
- * of them forward the writes. The third member starts twice: it joins, and then returns as after an upgrade.
+ * Runs the three members that {@code blockdb-cli init} has prepared, in this process and on free ports of the loopback.
+ * So they have TLS, authentication and a secret, as in production. Each gets writes and reads through HTTP and gRPC,
+ * and two of them forward the writes. The third member starts twice: it joins, and then returns as after an upgrade.
  */
 final class ClusterTraining {
     private static final String HOST = "127.0.0.1";

@@ -56,8 +56,8 @@ final class JoinFiles {
     }
 
     /**
-     * Adds the cluster that this directory belongs to, unless the settings name one themselves. A detached copy has none.
-     * Neither have shards that were restored to the past, because other members would write to them.
+     * Adds the cluster that this directory belongs to, unless the settings name one themselves. A detached copy has
+     * none. Neither have shards that were restored to the past, because other members would write to them.
      */
     ServerConfig applyTo(ServerConfig config) throws IOException {
         if (MemberFiles.isHalfMoved(root)) {

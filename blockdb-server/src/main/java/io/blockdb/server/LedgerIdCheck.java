@@ -11,8 +11,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Compares the data directory with {@code database.ledger_id}, before the server opens it or listens. Otherwise a lost volume
- * or a wrong path would begin an empty ledger, which has no admin and takes the backup's URL.
+ * Compares the data directory with {@code database.ledger_id}, before the server opens it or listens. Otherwise a lost
+ * volume or a wrong path would begin an empty ledger, which has no admin and takes the backup's URL.
  */
 final class LedgerIdCheck {
     private LedgerIdCheck() {}

@@ -18,8 +18,8 @@ import java.util.zip.GZIPOutputStream;
  * Rotates a log and keeps the last files beside it, compressed, the newest as {@code NAME.1.gz}. Logback's own policy
  * interprets the name as a pattern, in which a {@code %} cannot be escaped.
  *
- * <p>A full file is renamed to {@code NAME.full}, and compressed in the background. If that fails or the server is killed, the
- * file stays until the next rotation.
+ * <p>A full file is renamed to {@code NAME.full}, and compressed in the background. If that fails or the server is
+ * killed, the file stays until the next rotation.
  *
  * <p>Threading: the appender calls it while holding its lock. So the compressing thread must not log.
  */

@@ -19,14 +19,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes a member's data directory start as that member, also if the settings name no cluster. As a single server it would
- * give the ledger a second history.
+ * Makes a member's data directory start as that member, also if the settings name no cluster. As a single server it
+ * would give the ledger a second history.
  */
 final class MemberDirectory {
     private MemberDirectory() {}
 
     /**
-     * Adds the member's name, its address and the number of shards to settings that have neither peers nor a server to join.
+     * Adds the member's name, its address and the number of shards to settings that have neither peers nor a server to
+     * join.
      *
      * @throws IOException if the server would not listen where the other members look for it
      */

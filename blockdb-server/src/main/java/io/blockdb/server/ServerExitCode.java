@@ -9,7 +9,9 @@ final class ServerExitCode {
     static final int DONE = 0;
     /** Wrong usage or settings; nothing was started. */
     static final int USAGE = 2;
-    /** Failure: an I/O error, corruption, a database in use, an unavailable address, or a failed final backup upload. */
+    /**
+     * Failure: an I/O error, corruption, a database in use, an unavailable address, or a failed final backup upload.
+     */
     static final int COULD_NOT = 3;
 
     private ServerExitCode() {}

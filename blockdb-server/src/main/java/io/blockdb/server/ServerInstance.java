@@ -58,8 +58,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * A node with its HTTP and gRPC interfaces, and everything else that belongs to one ledger. A server replaces all of it when it
- * joins a cluster.
+ * A node with its HTTP and gRPC interfaces, and everything else that belongs to one ledger. A server replaces all of it
+ * when it joins a cluster.
  *
  * <p>Threading: any thread.
  */

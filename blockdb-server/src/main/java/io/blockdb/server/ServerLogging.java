@@ -53,7 +53,10 @@ final class ServerLogging {
     private static final List<String> TALKATIVE =
             List.of("org.eclipse.jetty", "io.javalin", "net.openhft", "org.apache.ratis", "software.amazon.awssdk");
 
-    /** What Ratis repeats about absent members, names without an address and short pauses. BlockDB itself reports each absence once. */
+    /**
+     * What Ratis repeats about absent members, names without an address and short pauses. BlockDB itself reports each
+     * absence once.
+     */
     private static final List<String> REPETITIVE = List.of(
             "org.apache.ratis.grpc.server",
             "org.apache.ratis.thirdparty.io.grpc.internal.ManagedChannelImpl",

@@ -7,8 +7,8 @@ import ch.qos.logback.classic.spi.ConfiguratorRank;
 import ch.qos.logback.classic.util.DefaultJoranConfigurator;
 
 /**
- * Keeps Logback silent unless the program configures it. A program with all jars of the distribution on its class path gets
- * Logback, whose default would write into that program's standard output.
+ * Keeps Logback silent unless the program configures it. A program with all jars of the distribution on its class path
+ * gets Logback, whose default would write into that program's standard output.
  *
  * <p>Threading: Logback calls it once.
  */

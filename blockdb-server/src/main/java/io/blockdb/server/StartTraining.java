@@ -16,8 +16,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Runs a single server and then a cluster in the working directory, so that {@code blockdb-cds} learns which classes they
- * load. The servers listen on free ports of the loopback, and end by themselves.
+ * Runs a single server and then a cluster in the working directory, so that {@code blockdb-cds} learns which classes
+ * they load. The servers listen on free ports of the loopback, and end by themselves.
  */
 final class StartTraining {
     private static final long CLUSTER_MINUTES = 3;

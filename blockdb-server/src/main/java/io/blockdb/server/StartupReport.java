@@ -39,7 +39,9 @@ final class StartupReport {
         }
     }
 
-    /** A new cluster serves as soon as a majority has joined, so this also names the configured peers that are missing. */
+    /**
+     * A new cluster serves as soon as a majority has joined, so this also names the configured peers that are missing.
+     */
     static String membership(String nodeId, String leader, List<String> members, List<String> peers) {
         List<String> missing =
                 peers.stream().filter(peer -> !members.contains(peer)).toList();

@@ -14,8 +14,9 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 
 /**
- * A connection of {@link ClusterTraining} to a member, with TLS and a token. It speaks just enough HTTP/1.1 or gRPC for one
- * call at a time. The classes of a real client would end up in the server's archive, and Java 25 loads all of an archive.
+ * A connection of {@link ClusterTraining} to a member, with TLS and a token. It speaks just enough HTTP/1.1 or gRPC for
+ * one call at a time. The classes of a real client would end up in the server's archive, and Java 25 loads all of an
+ * archive.
  *
  * <p>Threading: one thread.
  */
@@ -42,7 +43,10 @@ final class TrainingConnection implements Closeable {
     /** The streams of a client have the odd numbers. */
     private int nextStream = 1;
 
-    /** Connects to a port of the loopback. The protocol is {@code http/1.1} for {@link #http}, or {@code h2} for {@link #grpc}. */
+    /**
+     * Connects to a port of the loopback. The protocol is {@code http/1.1} for {@link #http}, or {@code h2} for
+     * {@link #grpc}.
+     */
     TrainingConnection(SSLContext tls, int port, String protocol, String token) throws IOException {
         authorization = "Bearer " + token;
         socket = (SSLSocket) tls.getSocketFactory().createSocket(StartTraining.loopback(), port);
@@ -79,7 +83,9 @@ final class TrainingConnection implements Closeable {
         return line.toString().strip();
     }
 
-    /** Calls a method of BlockDB's service. Returns whether it succeeded, because only then does a message come back. */
+    /**
+     * Calls a method of BlockDB's service. Returns whether it succeeded, because only then does a message come back.
+     */
     boolean grpc(String method, byte[] message) throws IOException {
         if (nextStream == 1) {
             write("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");

@@ -38,7 +38,10 @@ public final class Witness implements Closeable {
     private final List<Log> logs;
     private final Environment.Clock clock;
 
-    /** By {@link SignedNote#hashOf} the origin. Replaced as a whole, once it is durable. It keeps logs that are no longer listed. */
+    /**
+     * By {@link SignedNote#hashOf} the origin. Replaced as a whole, once it is durable. It keeps logs that are no
+     * longer listed.
+     */
     private volatile Map<String, SignedNote> newest;
 
     /** The logs whose second history was reported. */

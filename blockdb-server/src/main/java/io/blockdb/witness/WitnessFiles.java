@@ -24,8 +24,8 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * The directory of a witness (formats.md). One file has the private key and all that it has cosigned last. So no lost or
- * half-restored file can leave a key that has forgotten a log.
+ * The directory of a witness (formats.md). One file has the private key and all that it has cosigned last. So no lost
+ * or half-restored file can leave a key that has forgotten a log.
  *
  * <p>Threading: one thread at a time.
  */

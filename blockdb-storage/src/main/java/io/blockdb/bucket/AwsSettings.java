@@ -85,7 +85,10 @@ record AwsSettings(Map<String, String> options, Map<String, String> variables, P
         return given.map(S3Url::endpoint);
     }
 
-    /** The endpoint from any source, in a normal form. All of Amazon's endpoints lead to the same buckets, and so are one. */
+    /**
+     * The endpoint from any source, in a normal form. All of Amazon's endpoints lead to the same buckets, and so are
+     * one.
+     */
     String storeEndpoint() {
         String ofServices = Optional.ofNullable(property("services"))
                 .flatMap(name -> files.getSection("services", name))

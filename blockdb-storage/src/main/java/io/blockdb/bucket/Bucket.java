@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Named objects below one prefix of an S3 bucket, or in a directory. {@link Buckets#open} gives one.
  *
- * <p>A name is relative to the prefix. It consists of parts with {@code /} between them. No part is empty or starts with
- * a dot. Listings are sorted by the names' bytes in UTF-8.
+ * <p>A name is relative to the prefix. It consists of parts with {@code /} between them. No part is empty or starts
+ * with a dot. Listings are sorted by the names' bytes in UTF-8.
  *
  * <p>Every call ends within a time limit. A failure is an {@link IOException} that names the object and no secret.
  *
@@ -21,8 +21,8 @@ public interface Bucket {
     String url();
 
     /**
-     * What identifies this bucket, however its URL is spelt: the real path of a directory, or the URL with its endpoint.
-     * {@link BucketLocations} compares these.
+     * What identifies this bucket, however its URL is spelt: the real path of a directory, or the URL with its
+     * endpoint. {@link BucketLocations} compares these.
      */
     default String location() {
         return url();

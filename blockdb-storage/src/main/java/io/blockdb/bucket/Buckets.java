@@ -12,8 +12,8 @@ import java.util.regex.Pattern;
 /**
  * Opens a {@link Bucket} by its URL: {@code s3://BUCKET/PREFIX}, or the path of a directory.
  *
- * <p>An S3 URL may end with {@code ?endpoint=URL&region=NAME&profile=NAME&timeout=SECONDS&kms_key=KEY}. What it does not
- * say comes from the variables and files of the AWS tools. Only an S3 URL loads the AWS SDK.
+ * <p>An S3 URL may end with {@code ?endpoint=URL&region=NAME&profile=NAME&timeout=SECONDS&kms_key=KEY}. What it does
+ * not say comes from the variables and files of the AWS tools. Only an S3 URL loads the AWS SDK.
  */
 public final class Buckets {
     /** The order of listings. */

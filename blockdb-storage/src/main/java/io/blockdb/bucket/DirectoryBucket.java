@@ -50,7 +50,9 @@ final class DirectoryBucket implements Bucket {
         return new DirectoryBucket(files, root, lock, next);
     }
 
-    /** Runs file operations. The guard's failure replaces their result or their failure, which an unmount has caused. */
+    /**
+     * Runs file operations. The guard's failure replaces their result or their failure, which an unmount has caused.
+     */
     private <T extends @Nullable Object> T guarded(FileOperations<T> operations) throws IOException {
         T result;
         try {

@@ -341,7 +341,9 @@ final class S3Bucket implements Bucket {
         return new IOException("the listing of " + url + " does not end");
     }
 
-    /** A name can have characters that XML cannot. Servers differ in how they escape names, so that is asked for last. */
+    /**
+     * A name can have characters that XML cannot. Servers differ in how they escape names, so that is asked for last.
+     */
     private <T> T page(String permission, BiFunction<S3Client, @Nullable EncodingType, T> request) throws IOException {
         try {
             return connection.call("listing " + url, permission, s3 -> request.apply(s3, null));

@@ -39,7 +39,9 @@ import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 import software.amazon.awssdk.utils.ThreadFactoryBuilder;
 
-/** Calls the AWS SDK, with limits on the time and size of each answer. Turns its failures into those of {@link Bucket}. */
+/**
+ * Calls the AWS SDK, with limits on the time and size of each answer. Turns its failures into those of {@link Bucket}.
+ */
 final class S3Connection {
     private static final int ATTEMPTS = 3;
     private static final int DOCUMENT_BYTES_MAX = 8 << 20;

@@ -7,7 +7,8 @@ import org.jspecify.annotations.Nullable;
  * Measures how far compaction is behind. Writers are slowed from a backlog of one half, and nearly stand still at 1.
  *
  * <p>The backlog adds the files of level 0 and the excess of the fullest deeper level. The finished part of a running
- * compaction counts as done. So the backlog falls steadily while a long compaction runs, and writers keep a steady rate.
+ * compaction counts as done. So the backlog falls steadily while a long compaction runs, and writers keep a steady
+ * rate.
  */
 public final class CompactionBacklog {
     /** What a deeper level adds when it has twice its maximum size. */

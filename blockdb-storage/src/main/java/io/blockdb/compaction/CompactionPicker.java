@@ -10,8 +10,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Chooses what to compact next. It uses levelled compaction: level 0 has a maximum number of files, the others have a
- * maximum size. The deeper level that exceeds its limit most is compacted first. Level 0 gathers files meanwhile, because
- * each of its compactions rewrites level 1. Once it has so many that writers are slowed, it goes before the deeper work.
+ * maximum size. The deeper level that exceeds its limit most is compacted first. Level 0 gathers files meanwhile,
+ * because each of its compactions rewrites level 1. Once it has so many that writers are slowed, it goes before the
+ * deeper work.
  *
  * <p>Rules for every choice:
  *
@@ -256,8 +257,8 @@ public final class CompactionPicker {
     }
 
     /**
-     * Whether some files that leave their level take along each older file that they overlap. Otherwise a read would find
-     * the older revision of a key first. Only the files of level 0 overlap.
+     * Whether some files that leave their level take along each older file that they overlap. Otherwise a read would
+     * find the older revision of a key first. Only the files of level 0 overlap.
      */
     private static boolean leavesNoOlderRevision(IndexVersion version, int level, List<SstableInfo> leaving) {
         for (SstableInfo file : leaving) {

@@ -7,7 +7,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A page of activity. Its work is limited, so it may be short or empty although entries remain. Members send this record to each other.
+ * A page of activity. Its work is limited, so it may be short or empty although entries remain. Members send this
+ * record to each other.
  *
  * @param rows the newest first
  * @param examined how many entries of the period it has passed
@@ -28,7 +29,8 @@ public record ActivityPage(List<Row> rows, long examined, long remaining, long r
      * @param sequence that of the entry. For an erasure, the event has that of the erased value
      * @param table that of the record
      * @param change it has one event
-     * @param reason that of an erasure, if the caller may see it. For an entry of a system table, its description. Otherwise null
+     * @param reason that of an erasure, if the caller may see it. For an entry of a system table, its description.
+     *     Otherwise null
      */
     public record Row(
             String ledger,

@@ -12,11 +12,12 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which entries a list of activity has, such as {@code ActivityQuery.all().by("ann").reference("T-874")}. An entry
- * must pass all filters. An empty text is no filter.
+ * Which entries a list of activity has, such as {@code ActivityQuery.all().by("ann").reference("T-874")}. An entry must
+ * pass all filters. An empty text is no filter.
  *
  * @param tables null for all tables of clients
- * @param readable the tables whose values may be shown and compared; null for all. A server sets this by the rights of its caller
+ * @param readable the tables whose values may be shown and compared; null for all. A server sets this by the rights of
+ *     its caller
  * @param kinds empty for all
  * @param authors as in {@link DiffQuery#authors}
  * @param where conditions that the value before or after an entry must meet
@@ -48,7 +49,10 @@ public record ActivityQuery(
     public enum Scope {
         /** The writes, deletes and erasures of records. */
         RECORDS,
-        /** The changes of rights, tables, rules, retention, holds and signing keys. A server shows them to auditors and admins. */
+        /**
+         * The changes of rights, tables, rules, retention, holds and signing keys. A server shows them to auditors and
+         * admins.
+         */
         ADMIN,
         /** Both. */
         ALL;
@@ -206,7 +210,10 @@ public record ActivityQuery(
                 scope);
     }
 
-    /** Only entries whose reference has this text as whole words: T-874 does not find T-8741. The case of A to Z is ignored. */
+    /**
+     * Only entries whose reference has this text as whole words: T-874 does not find T-8741. The case of A to Z is
+     * ignored.
+     */
     public ActivityQuery reference(String words) {
         return new ActivityQuery(
                 tables, readable, kinds, authors, where, keysOnly, limit, words, keyContains, changedField, scope);
@@ -257,7 +264,9 @@ public record ActivityQuery(
         return !where.isBlank() || !changedField.isEmpty();
     }
 
-    /** Whether an author, as the ledger has it, passes {@link #authors} and {@link #reference()}. No name is looked up. */
+    /**
+     * Whether an author, as the ledger has it, passes {@link #authors} and {@link #reference()}. No name is looked up.
+     */
     public boolean wantsAuthor(String recorded) {
         return (authors.isEmpty() || authors.stream().anyMatch(Author.parse(recorded)::matches))
                 && (reference.isEmpty()

@@ -24,8 +24,8 @@ import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys of an encrypted continuous backup. The first one encrypts, and the others only decrypt. docs/internals/formats.md
- * describes their file.
+ * The keys of an encrypted continuous backup. The first one encrypts, and the others only decrypt.
+ * docs/internals/formats.md describes their file.
  *
  * <p>Threading: immutable.
  *

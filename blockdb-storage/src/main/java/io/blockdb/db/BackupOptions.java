@@ -4,8 +4,8 @@ package io.blockdb.db;
  * How to make a backup.
  *
  * @param withKeys whether to copy the private keys. Anyone who has such a backup can sign for the ledger
- * @param link whether files that never change may be hard links. Index files then are, because they can be rebuilt. Ledger
- *     segments are linked only if the disk is short of room, which {@link BackupReport#warning} reports
+ * @param link whether files that never change may be hard links. Index files then are, because they can be rebuilt.
+ *     Ledger segments are linked only if the disk is short of room, which {@link BackupReport#warning} reports
  * @param keptFree free bytes that do not count as room for that choice, because the program stops writing without them
  */
 public record BackupOptions(boolean withKeys, boolean link, long keptFree) {

@@ -23,8 +23,8 @@ import java.util.stream.IntStream;
  * @param withKeys whether the backup contains private keys
  * @param recorded whether the database remembers the backup; it cannot if it is open read-only
  * @param shards the report of each shard; empty for a database with one ledger
- * @param segmentsShared number of ledger segments that are hard links, for lack of room, to files of the database or of another
- *     backup. Corruption of such a file hits both
+ * @param segmentsShared number of ledger segments that are hard links, for lack of room, to files of the database or of
+ *     another backup. Corruption of such a file hits both
  */
 public record BackupReport(
         LedgerId ledgerId,

@@ -43,7 +43,9 @@ public final class Batch {
 
     private static final byte[] EMPTY = {};
 
-    /** The conditions of {@link Principals#basis}: on the principal, on its credential, and on up to 100 of its groups. */
+    /**
+     * The conditions of {@link Principals#basis}: on the principal, on its credential, and on up to 100 of its groups.
+     */
     private static final int ON_RIGHTS_MAX = 102;
 
     /**
@@ -164,8 +166,8 @@ public final class Batch {
     }
 
     /**
-     * Has this batch decided as by the releases in which conditions saw neither erasures nor rights. A cluster needs that while
-     * it has such a member, and for the proposals that such members have left in its log.
+     * Has this batch decided as by the releases in which conditions saw neither erasures nor rights. A cluster needs
+     * that while it has such a member, and for the proposals that such members have left in its log.
      */
     public Batch byFormerRules() {
         formerRules = true;
@@ -178,8 +180,9 @@ public final class Batch {
     }
 
     /**
-     * Applies the rule of release 0.3.0 to this batch. That rule counts the deleted and expired keys of a range against {@link
-     * #CONDITIONS_MAX}. A cluster needs that while it has such a member, and for the proposals that are in its log.
+     * Applies the rule of release 0.3.0 to this batch. That rule counts the deleted and expired keys of a range against
+     * {@link #CONDITIONS_MAX}. A cluster needs that while it has such a member, and for the proposals that are in its
+     * log.
      */
     public Batch countingDeletedKeys() {
         countsDeletedKeys = true;

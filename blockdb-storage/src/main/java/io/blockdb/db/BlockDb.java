@@ -228,8 +228,8 @@ public final class BlockDb implements AutoCloseable {
      * Writes a batch without waiting for the commit. The future completes with what {@link #write} would return or
      * throw. This method checks the limits of the batch itself, and blocks only while too many writes are in progress.
      *
-     * <p>A later batch can overtake this one, if this one waits for a lock or its table is altered meanwhile. Where the order
-     * matters, wait for the future first.
+     * <p>A later batch can overtake this one, if this one waits for a lock or its table is altered meanwhile. Where the
+     * order matters, wait for the future first.
      *
      * <p>The future completes in {@link ForkJoinPool#commonPool}, so a dependent action may write again.
      */
@@ -273,11 +273,11 @@ public final class BlockDb implements AutoCloseable {
     }
 
     /**
-     * Sets what a table requires of the values that are written from now on. Any other value is refused with {@link
-     * RefusedException.Reason#RULE_VIOLATED}. Setting the same rule again writes nothing.
+     * Sets what a table requires of the values that are written from now on. Any other value is refused with
+     * {@link RefusedException.Reason#RULE_VIOLATED}. Setting the same rule again writes nothing.
      *
-     * @param condition as in {@link Query#where}, such as {@code amount >= 0}; empty for no rule. A comparison must hold
-     *     for every element of an array, and fails if its field is missing
+     * @param condition as in {@link Query#where}, such as {@code amount >= 0}; empty for no rule. A comparison must
+     *     hold for every element of an array, and fails if its field is missing
      * @throws IllegalArgumentException if the condition cannot be read
      * @throws RefusedException if the table does not exist
      */
@@ -357,31 +357,32 @@ public final class BlockDb implements AutoCloseable {
      * snapshots, and a write-once key accepts no other value. When this returns, the erasure is recorded and durable.
      * The bytes of the value and its salt are overwritten shortly afterwards ({@link #awaitErased}). All proofs stay
      * valid. Erasing a value again writes nothing, even with another reason. In the tables of the Redis protocol, the
-     * revisions that only change the value's expiry are erased with it. {@link #copiesOf} says where the value may remain.
+     * revisions that only change the value's expiry are erased with it. {@link #copiesOf} says where the value may
+     * remain.
      *
      * @param sequence sequence of the entry, as {@link #history} returns it
-     * @param reason why the value is erased, at most 4,096 bytes of UTF-8. It stays in the ledger for good, and
-     *     a reader of the table can test a guess at it. So give the number of a ticket, and no facts
+     * @param reason why the value is erased, at most 4,096 bytes of UTF-8. It stays in the ledger for good, and a
+     *     reader of the table can test a guess at it. So give the number of a ticket, and no facts
      * @param author who erases the value, or an empty string
-     * @throws RefusedException if there is no such entry, if it belongs to another key, if its value has no salt, or
-     *     if a {@link #retention} rule or a hold protects it
+     * @throws RefusedException if there is no such entry, if it belongs to another key, if its value has no salt, or if
+     *     a {@link #retention} rule or a hold protects it
      */
     public Commit erase(TableName table, byte[] key, long sequence, String reason, String author) throws IOException {
         return ifOpen().erasures.erase(this::view, table, key, sequence, some -> shard.erase(some, reason, author));
     }
 
     /**
-     * Erases the values of all revisions of a key, or of all but the newest, and returns when they are overwritten on the disk.
-     * Each value gets its own erasure, as with {@link #erase}. The memory does not grow with their number.
+     * Erases the values of all revisions of a key, or of all but the newest, and returns when they are overwritten on
+     * the disk. Each value gets its own erasure, as with {@link #erase}. The memory does not grow with their number.
      *
-     * <p>The call covers the revisions that exist when it begins. Later ones stay, and the result counts them. If one of the
-     * values cannot be erased, none is. Only a crash, or a hold or rule that arrives meanwhile, stops the call halfway. Repeat
-     * it then: it erases what is left, and what was written since.
+     * <p>The call covers the revisions that exist when it begins. Later ones stay, and the result counts them. If one
+     * of the values cannot be erased, none is. Only a crash, or a hold or rule that arrives meanwhile, stops the call
+     * halfway. Repeat it then: it erases what is left, and what was written since.
      *
      * @param reason as for {@link #erase}
      * @param author who erases the values, or an empty string
-     * @throws RefusedException if the key has no revision, if a value has no salt, or if a {@link #retention} rule or a hold
-     *     protects one
+     * @throws RefusedException if the key has no revision, if a value has no salt, or if a {@link #retention} rule or a
+     *     hold protects one
      * @throws IOException as {@link #awaitErased}
      */
     public ErasedRevisions eraseRevisions(
@@ -595,8 +596,8 @@ public final class BlockDb implements AutoCloseable {
     }
 
     /**
-     * Packs all full segments of the ledger now, whatever {@link Options#packing} says about the background. Release 0.4.0 and
-     * older ones cannot open the database afterwards. Reads and writes go on.
+     * Packs all full segments of the ledger now, whatever {@link Options#packing} says about the background. Release
+     * 0.4.0 and older ones cannot open the database afterwards. Reads and writes go on.
      *
      * @throws ReadOnlyException if the database is open read-only
      */
@@ -690,7 +691,9 @@ public final class BlockDb implements AutoCloseable {
         return ifOpen().signing.keys();
     }
 
-    /** Where each stolen one of the {@link #keys} ends, by its id. Such a key never signs again, also after a restore. */
+    /**
+     * Where each stolen one of the {@link #keys} ends, by its id. Such a key never signs again, also after a restore.
+     */
     public Map<String, KeyEnd> stolenKeys() throws IOException {
         return ifOpen().thefts.ends(keys());
     }
@@ -712,8 +715,8 @@ public final class BlockDb implements AutoCloseable {
     }
 
     /**
-     * Replaces the signing key: does what {@link #prepareKey} does, unless a key is prepared, and retires the old key. So
-     * it also completes a rotation that was interrupted.
+     * Replaces the signing key: does what {@link #prepareKey} does, unless a key is prepared, and retires the old key.
+     * So it also completes a rotation that was interrupted.
      *
      * @throws CannotSignException if the old key cannot sign, or the signer has no new one; nothing was changed
      */
@@ -722,9 +725,10 @@ public final class BlockDb implements AutoCloseable {
     }
 
     /**
-     * Adds the next signing key, and has the old key sign its entry. The old key signs until {@link #rotateKey(String)},
-     * so verifiers can get the new one first. That is the newest of {@link Options#signer}, or the one in {@link
-     * Options#signingKey} if the ledger never had it, or else a generated one. Another call returns the same key.
+     * Adds the next signing key, and has the old key sign its entry. The old key signs until
+     * {@link #rotateKey(String)}, so verifiers can get the new one first. That is the newest of {@link Options#signer},
+     * or the one in {@link Options#signingKey} if the ledger never had it, or else a generated one. Another call
+     * returns the same key.
      *
      * @throws CannotSignException as {@link #rotateKey(String)}
      */
@@ -748,8 +752,9 @@ public final class BlockDb implements AutoCloseable {
     }
 
     /**
-     * Gives a member of a cluster a key of its own, if it has none at hand. The key signs once {@link #acceptCheckpoint} was given a
-     * checkpoint that an older key signed and that covers the key's block, so that verifiers can follow.
+     * Gives a member of a cluster a key of its own, if it has none at hand. The key signs once
+     * {@link #acceptCheckpoint} was given a checkpoint that an older key signed and that covers the key's block, so
+     * that verifiers can follow.
      *
      * @return height of that block; -1 if this member can sign
      * @throws CannotSignException if no other member can sign that checkpoint; the ledger was not changed

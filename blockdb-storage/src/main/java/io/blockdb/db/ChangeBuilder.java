@@ -15,8 +15,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells what has happened to one record in a period. It takes the revisions up to the end of the period, the newest first,
- * and keeps only a few of them.
+ * Tells what has happened to one record in a period. It takes the revisions up to the end of the period, the newest
+ * first, and keeps only a few of them.
  *
  * <p>Threading: one thread at a time.
  *
@@ -198,7 +198,10 @@ public final class ChangeBuilder<R extends ChangeBuilder.LazyRevision> {
         return hasWantedEvent;
     }
 
-    /** After {@link #end}, a warning if an event of several users or references may be what the query asks for; otherwise null. */
+    /**
+     * After {@link #end}, a warning if an event of several users or references may be what the query asks for;
+     * otherwise null.
+     */
     public @Nullable String warning() {
         return meetsConditions ? warning : null;
     }

@@ -32,7 +32,9 @@ public final class ChangeFilter {
         return found;
     }
 
-    /** Ends a record, and returns whether the query lists it. Its gaps count if only the conditions can leave it out. */
+    /**
+     * Ends a record, and returns whether the query lists it. Its gaps count if only the conditions can leave it out.
+     */
     public boolean end(ChangeBuilder<?> change) throws IOException {
         boolean listed = change.end();
         compared = matcher.settleGaps(change.hasWantedEvent());

@@ -25,8 +25,8 @@ public sealed interface Condition {
     }
 
     /**
-     * The key is present, and its newest revision has this sequence. Once the value of that revision is erased, the sequence
-     * must be {@link Revision#erasureSequence that of the erasure}.
+     * The key is present, and its newest revision has this sequence. Once the value of that revision is erased, the
+     * sequence must be {@link Revision#erasureSequence that of the erasure}.
      */
     record Unchanged(TableName table, byte[] key, long sequence) implements OfKey {}
 

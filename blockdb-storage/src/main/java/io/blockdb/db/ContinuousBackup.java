@@ -82,7 +82,9 @@ public final class ContinuousBackup {
         this.maintenance = new BucketMaintainer(objects, ledgers, writer, policy, host);
     }
 
-    /** Packs, repairs and erases beside {@link #copy}. It does nothing before the first copy, or after {@link #forget}. */
+    /**
+     * Packs, repairs and erases beside {@link #copy}. It does nothing before the first copy, or after {@link #forget}.
+     */
     public BucketMaintenance maintenance() {
         return maintenance;
     }
@@ -134,7 +136,9 @@ public final class ContinuousBackup {
         maintenance.copyFiles(dataDirectory);
     }
 
-    /** Adds backup copies to the bucket's list, and returns that list. Call it only after {@link #copy} has succeeded. */
+    /**
+     * Adds backup copies to the bucket's list, and returns that list. Call it only after {@link #copy} has succeeded.
+     */
     public CopyList mergeCopies(CopyList known) throws IOException {
         return copies.merge(known);
     }
@@ -144,7 +148,9 @@ public final class ContinuousBackup {
         breaks.add(known);
     }
 
-    /** By shard: how many blocks the newest restore point of this writer has. Empty if that is not known. Never waits. */
+    /**
+     * By shard: how many blocks the newest restore point of this writer has. Empty if that is not known. Never waits.
+     */
     public List<Long> restorableBlocks() {
         return writer.restorableBlocks();
     }
@@ -226,8 +232,8 @@ public final class ContinuousBackup {
 
     /**
      * Checks the backup as {@link #verify} does, and creates a data directory from it. With a height or a time, the
-     * directory is read-only if it lacks blocks of the backup. It still gets their erasures, holds, longer periods, revoked
-     * rights and retired keys.
+     * directory is read-only if it lacks blocks of the backup. It still gets their erasures, holds, longer periods,
+     * revoked rights and retired keys.
      *
      * @param height of the last block to restore, or null. Not with shards
      * @param time no later block is restored, or null; in microseconds since the Unix epoch

@@ -12,14 +12,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Which changes {@link Snapshot#diff} lists, such as {@code DiffQuery.of(payments).only(Kind.CHANGED,
- * Kind.DELETED).where("total > 1000")}. A record is listed if one of its events has one of the kinds and one of the authors,
- * and has changed the field.
+ * Kind.DELETED).where("total > 1000")}. A record is listed if one of its events has one of the kinds and one of the
+ * authors, and has changed the field.
  *
  * @param table the table
  * @param range the keys
  * @param kinds empty for all
  * @param authors as in {@link Author#matches}; empty for all
- * @param where conditions as for {@link Query#where(String)}. Some value that the record had in the period must meet them
+ * @param where conditions as for {@link Query#where(String)}. Some value that the record had in the period must meet
+ *     them
  * @param sum the fields that the totals add up, as for {@link Query#sum(String)}
  * @param output what a page has
  * @param limit the most records of a page
@@ -112,9 +113,9 @@ public record DiffQuery(
     }
 
     /**
-     * Only records in which an event has changed this field, such as {@code amount} or {@code lines.price}. Deleting a value that has
-     * the field counts, and so does its expiry. Adding a record does not. An event also counts if its values cannot be compared, for
-     * example because one is erased or longer than 128 KiB.
+     * Only records in which an event has changed this field, such as {@code amount} or {@code lines.price}. Deleting a
+     * value that has the field counts, and so does its expiry. Adding a record does not. An event also counts if its
+     * values cannot be compared, for example because one is erased or longer than 128 KiB.
      */
     public DiffQuery changedField(String field) {
         return new DiffQuery(table, range, kinds, authors, where, sum, output, limit, position, field);

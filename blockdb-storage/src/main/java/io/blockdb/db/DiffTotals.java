@@ -14,10 +14,12 @@ import java.util.stream.Stream;
  *
  * @param counts how many records there are of each {@link RecordChange#kind}, in the order of the constants
  * @param sums one for each field that was asked for
- * @param currencies the first five of the alphabet that the added values name. With several, a sum may have added euros to dollars
- * @param compared how many values were compared with the conditions: all that the records with a wanted event had in the period.
- *     It is -1 if a server or a member of an older release does not report its gaps
- * @param gaps the fields of the conditions that could not be read in some of these values, so that records may be missing
+ * @param currencies the first five of the alphabet that the added values name. With several, a sum may have added euros
+ *     to dollars
+ * @param compared how many values were compared with the conditions: all that the records with a wanted event had in
+ *     the period. It is -1 if a server or a member of an older release does not report its gaps
+ * @param gaps the fields of the conditions that could not be read in some of these values, so that records may be
+ *     missing
  */
 public record DiffTotals(
         List<Long> counts, List<Sum> sums, List<String> currencies, long compared, List<Hits.Gap> gaps) {

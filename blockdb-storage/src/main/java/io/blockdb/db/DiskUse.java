@@ -7,20 +7,23 @@ import org.jspecify.annotations.Nullable;
  * How the disk space is used, and how long the rest will last. All sizes are in bytes.
  *
  * @param ledger size of the ledger's files
- * @param values the part of {@code ledger} that stored values take, estimated from a sample as it was before packing; -1 if the ledger is
- *     damaged. The rest of the ledger is what makes the values provable: keys, digests, headers, checksums
- * @param index size of all files that no other figure has: the indexes of keys and fields, the files of proved tables, and
- *     also keys, anchors and the Raft log
+ * @param values the part of {@code ledger} that stored values take, estimated from a sample as it was before packing;
+ *     -1 if the ledger is damaged. The rest of the ledger is what makes the values provable: keys, digests, headers,
+ *     checksums
+ * @param index size of all files that no other figure has: the indexes of keys and fields, the files of proved tables,
+ *     and also keys, anchors and the Raft log
  * @param tree size of the ledger tree's files, which receipts are made from
  * @param quarantine size of the data that recovery cut off or a repair replaced. The database never reads it; users may
  *     delete it
- * @param free free space that the file system reports for this user. If the ledger has a volume of its own, that of both
+ * @param free free space that the file system reports for this user. If the ledger has a volume of its own, that of
+ *     both
  * @param writable how much can be written before writes are refused, because the rest is reserved; 0 if they already
  *     are. With two volumes, how much ledger, index and tree together can grow until one of them is full
  * @param growthSince begin of the period over which growth was measured, in microseconds since the Unix epoch: about a
  *     day ago, or up to eight days ago if that gives a higher rate; 0 if no rate is known, because the data was written
  *     in a few bursts or within the last day
- * @param growthPerDay usual growth of ledger, index and tree per day in that period. A burst such as an import does not count
+ * @param growthPerDay usual growth of ledger, index and tree per day in that period. A burst such as an import does not
+ *     count
  */
 public record DiskUse(
         long ledger,
@@ -61,7 +64,10 @@ public record DiskUse(
         return growthPerDay <= 0 ? -1 : (long) ((double) writable / growthPerDay * SECONDS_PER_DAY);
     }
 
-    /** Says when the disk will be full, if that is within 14 days. Null if it is later, or if writes are refused already. */
+    /**
+     * Says when the disk will be full, if that is within 14 days. Null if it is later, or if writes are refused
+     * already.
+     */
     public @Nullable String warning() {
         long days = secondsLeft() / SECONDS_PER_DAY;
         if (secondsLeft() < 0 || writable == 0 || days >= WARNING_DAYS) {

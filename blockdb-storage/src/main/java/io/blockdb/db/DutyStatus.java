@@ -74,8 +74,8 @@ public record DutyStatus(
     }
 
     /**
-     * The same without its error, for somebody who may not learn the names of files and tables. Only {@link #WAITS_FOR_ADMIN}
-     * stays, because it names none.
+     * The same without its error, for somebody who may not learn the names of files and tables. Only
+     * {@link #WAITS_FOR_ADMIN} stays, because it names none.
      */
     public DutyStatus withoutError() {
         boolean waits = error != null && error.startsWith(WAITS_FOR_ADMIN);

@@ -72,7 +72,10 @@ public final class Engine {
         return packer.isEnabled();
     }
 
-    /** Enables compression as for a new database, unless the options set it explicitly. One thread at a time may call this. */
+    /**
+     * Enables compression as for a new database, unless the options set it explicitly. One thread at a time may call
+     * this.
+     */
     public void packByDefault() throws IOException {
         packer.enableByDefault();
     }
@@ -114,28 +117,29 @@ public final class Engine {
      * <p><b>After an exception</b> either nothing was changed, not even {@link #appliedPosition}, or {@link #hasFailed}
      * returns true:
      * <ul>
-     * <li>If {@link #writeFailure} returns null and the database is open for writing, nothing was changed. Apply the
-     *   same proposal again, after a pause. This is the case for a {@link DiskFullException}, while the index cannot be
-     *   flushed, while no new ledger segment can be created (both {@link ReadOnlyException}), and after a failed read.
-     *   If a {@link CorruptionException} persists, the ledger needs a repair.
-     * <li>Otherwise close the database, open it, and apply the proposals after the new {@link #appliedPosition}. The
-     *   block of the failed proposal may be in the ledger or not.
+     *   <li>If {@link #writeFailure} returns null and the database is open for writing, nothing was changed. Apply the
+     *       same proposal again, after a pause. This is the case for a {@link DiskFullException}, while the index
+     *       cannot be flushed, while no new ledger segment can be created (both {@link ReadOnlyException}), and after a
+     *       failed read. If a {@link CorruptionException} persists, the ledger needs a repair.
+     *   <li>Otherwise close the database, open it, and apply the proposals after the new {@link #appliedPosition}. The
+     *       block of the failed proposal may be in the ledger or not.
      * </ul>
      *
      * <p><b>Full disk.</b> Blocks leave {@link Options#diskReserve} free, and the space that the index and the ledger
-     * tree still need. A block that does not fit throws {@link DiskFullException}; reads keep working. {@link
-     * #writableBytes} tells how much space is left.
+     * tree still need. A block that does not fit throws {@link DiskFullException}; reads keep working.
+     * {@link #writableBytes} tells how much space is left.
      *
      * <p><b>Blocking.</b> This method waits only for this machine, never for another member:
      * <ul>
-     * <li>for another call of {@code apply}, {@link #appendVerified} or {@link #publish}, and briefly while a rebuilt
-     *   ledger tree is put in place;
-     * <li>for reads that the decision needs, and for the write of the block;
-     * <li>for a unique index of a table that is written to, while it is flushed or, if its files are lost, rebuilt;
-     * <li>for a sync, but only when a ledger segment is full, about once every {@link Options#segmentSize} bytes;
-     * <li>while {@link Options#memtablesMax} memtables wait to be flushed, or too many SSTables wait to be compacted.
-     *   Also while the memtables of all databases have used up their memory, and one of its own waits. There is no time limit.
-     *   The wait ends when one of them is done, when flushing fails repeatedly, or when the database is closed.
+     *   <li>for another call of {@code apply}, {@link #appendVerified} or {@link #publish}, and briefly while a rebuilt
+     *       ledger tree is put in place;
+     *   <li>for reads that the decision needs, and for the write of the block;
+     *   <li>for a unique index of a table that is written to, while it is flushed or, if its files are lost, rebuilt;
+     *   <li>for a sync, but only when a ledger segment is full, about once every {@link Options#segmentSize} bytes;
+     *   <li>while {@link Options#memtablesMax} memtables wait to be flushed, or too many SSTables wait to be compacted.
+     *       Also while the memtables of all databases have used up their memory, and one of its own waits. There is no
+     *       time limit. The wait ends when one of them is done, when flushing fails repeatedly, or when the database is
+     *       closed.
      * </ul>
      * An interrupt does not end a wait; the thread keeps its interrupt flag.
      *
@@ -205,7 +209,9 @@ public final class Engine {
         return state.throttle();
     }
 
-    /** For how many milliseconds {@link #apply} has been waiting for a flush or a compaction; -1 if it does not wait. */
+    /**
+     * For how many milliseconds {@link #apply} has been waiting for a flush or a compaction; -1 if it does not wait.
+     */
     public long indexWaitMillis() {
         return state.index().writeStalls().waitingMillis();
     }
@@ -273,8 +279,8 @@ public final class Engine {
     }
 
     /**
-     * As {@code BlockDb.receipt(sequence)}, but usually without reading the entry's block. Table and key are only hints: the result is
-     * the receipt of the sequence even if that belongs to another key.
+     * As {@code BlockDb.receipt(sequence)}, but usually without reading the entry's block. Table and key are only
+     * hints: the result is the receipt of the sequence even if that belongs to another key.
      *
      * @param covering null for the newest checkpoint, which is signed if necessary
      */
@@ -289,8 +295,9 @@ public final class Engine {
     }
 
     /**
-     * Whether the ranges in the conditions of a batch have so many deleted or expired keys that {@link
-     * Batch#countingDeletedKeys counting them} would be slow, or would refuse the batch. No decision may depend on the answer.
+     * Whether the ranges in the conditions of a batch have so many deleted or expired keys that
+     * {@link Batch#countingDeletedKeys counting them} would be slow, or would refuse the batch. No decision may depend
+     * on the answer.
      */
     public boolean hasManyDeletedKeys(Batch batch) throws IOException {
         return DeletedKeys.areMany(state.index(), batch.conditions());
@@ -301,7 +308,9 @@ public final class Engine {
         return state.index().erasures().any();
     }
 
-    /** Sequence of the newest entry that erases a value, of those applied since the database was opened; -1 for none. */
+    /**
+     * Sequence of the newest entry that erases a value, of those applied since the database was opened; -1 for none.
+     */
     public long newestErasure() {
         return state.index().erasures().newest();
     }
@@ -335,7 +344,10 @@ public final class Engine {
         return state.ledger().tree().rootAt(blocks);
     }
 
-    /** The roots of {@code count} full subtrees of the ledger tree with {@code 2^height} blocks each, after {@code first} such. */
+    /**
+     * The roots of {@code count} full subtrees of the ledger tree with {@code 2^height} blocks each, after
+     * {@code first} such.
+     */
     public List<Hash> subtrees(int height, long first, int count) throws IOException {
         return state.ledger().tree().subtrees(height, first, count);
     }

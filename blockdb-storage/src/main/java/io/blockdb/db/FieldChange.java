@@ -27,7 +27,10 @@ public record FieldChange(
     /** Each element repeats the name of its array. With a longer name, a small value could give a huge answer. */
     private static final int ARRAY_NAME_LENGTH_MAX = 128;
 
-    /** The fields that differ, sorted by name. Null unless both values are JSON objects of at most 128 KiB that have no field twice. */
+    /**
+     * The fields that differ, sorted by name. Null unless both values are JSON objects of at most 128 KiB that have no
+     * field twice.
+     */
     public static @Nullable List<FieldChange> between(byte @Nullable [] before, byte @Nullable [] after) {
         Map<String, String> first = FlatJson.of(before);
         Map<String, String> second = FlatJson.of(after);
@@ -43,8 +46,8 @@ public record FieldChange(
     }
 
     /**
-     * How two arrays differ as lists, such as {@code lines[1]} removed and {@code lines[3].price} changed. Positions count from 1. A
-     * removed element has its old position, and any other its new one.
+     * How two arrays differ as lists, such as {@code lines[1]} removed and {@code lines[3].price} changed. Positions
+     * count from 1. A removed element has its old position, and any other its new one.
      *
      * @return empty if the field is best shown whole: one side is no array, or the arrays differ too much
      */

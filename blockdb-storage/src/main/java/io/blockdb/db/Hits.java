@@ -42,8 +42,8 @@ public record Hits(
 
     /**
      * What a search could not read in one field. A field of a condition or of the order is counted in all entries that
-     * were read. A field of a group, sum or extreme is counted in those that were found. An index leads past the entries
-     * that it lacks, and {@link Query#withoutIndex} counts them too.
+     * were read. A field of a group, sum or extreme is counted in those that were found. An index leads past the
+     * entries that it lacks, and {@link Query#withoutIndex} counts them too.
      *
      * @param field as it is written in a query
      * @param missing the entries without the field, with null there, without JSON, or with an erased value
@@ -109,7 +109,8 @@ public record Hits(
      *
      * @param sequence of the entry, by which {@link BlockDb#receipt(long)} proves it
      * @param position where the same query can continue behind this entry
-     * @param revision the entry with its value; null if the page has many or large values, or is sorted without an index
+     * @param revision the entry with its value; null if the page has many or large values, or is sorted without an
+     *     index
      */
     public record Hit(
             byte[] key,

@@ -89,8 +89,8 @@ public final class MemberFiles {
     }
 
     /**
-     * Lets the history in a directory go on. That is a break even if its server has prepared none, because only the other
-     * history may have writes, and nothing must be erased before one of its servers joins.
+     * Lets the history in a directory go on. That is a break even if its server has prepared none, because only the
+     * other history may have writes, and nothing must be erased before one of its servers joins.
      *
      * @param head the end of the ledger, with shards of shard 0
      */
@@ -101,7 +101,10 @@ public final class MemberFiles {
         request(root, Recovery.CHOSEN);
     }
 
-    /** A server that meets another history prepares a break in {@code raft/}. Either choice loses writes, and makes it count. */
+    /**
+     * A server that meets another history prepares a break in {@code raft/}. Either choice loses writes, and makes it
+     * count.
+     */
     private static void recordChoice(Path root) throws IOException {
         for (Break prepared : BreaksFile.read(DISK, DataDirectory.raftIn(root))) {
             BreaksFile.add(DISK, root, prepared);
@@ -113,7 +116,9 @@ public final class MemberFiles {
         return has(root, MemberList.FILE_NAME);
     }
 
-    /** The id of the ledger in a data directory, with shards that of shard 0; null if there is none. Changes nothing. */
+    /**
+     * The id of the ledger in a data directory, with shards that of shard 0; null if there is none. Changes nothing.
+     */
     public static @Nullable LedgerId ledgerId(Path root) throws IOException {
         return has(root, "ledger") ? Ledger.idOf(DISK, root.resolve("ledger")) : null;
     }
@@ -143,8 +148,9 @@ public final class MemberFiles {
     }
 
     /**
-     * Moves the ledgers and the files of Raft into {@code quarantine/}, where they are a data directory that can be read.
-     * The server then joins a cluster as an empty one does, and never forms one. A second call finishes an interrupted one.
+     * Moves the ledgers and the files of Raft into {@code quarantine/}, where they are a data directory that can be
+     * read. The server then joins a cluster as an empty one does, and never forms one. A second call finishes an
+     * interrupted one.
      *
      * @return where they are now
      * @throws DatabaseInUseException if the server runs

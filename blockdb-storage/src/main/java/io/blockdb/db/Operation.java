@@ -107,7 +107,8 @@ public sealed interface Operation {
     /**
      * Records how far the old values of a table are erased, in one batch with the erasures.
      *
-     * @param rule sequence of the entry in {@code _retention} that asks for them. The batch is refused if there is a newer one
+     * @param rule sequence of the entry in {@code _retention} that asks for them. The batch is refused if there is a
+     *     newer one
      * @param next the first sequence that was not looked at
      * @param held the first sequence that was left out because of a hold, or -1
      * @param seen how many entries the ledger had when the holds were read
@@ -250,7 +251,8 @@ public sealed interface Operation {
     /**
      * Ends a part. It is the only operation of its batch.
      *
-     * @param decision sequence of the decision to commit, in the home ledger; {@link #ABORTED} if there never will be one
+     * @param decision sequence of the decision to commit, in the home ledger; {@link #ABORTED} if there never will be
+     *     one
      */
     record EndPart(String transaction, long decision) implements Step {
         /** In place of a decision: the part writes nothing. */
@@ -343,8 +345,8 @@ public sealed interface Operation {
     record SetIdentity(String principal, Identity identity) implements Operation {}
 
     /**
-     * As {@link AddPrincipal}, unless a principal was added or changed since the proposer has looked for an identity. No rule may
-     * read an erasable value, so only this keeps two members from adding the same person.
+     * As {@link AddPrincipal}, unless a principal was added or changed since the proposer has looked for an identity.
+     * No rule may read an erasable value, so only this keeps two members from adding the same person.
      *
      * @param entries how many entries the ledger had then
      */

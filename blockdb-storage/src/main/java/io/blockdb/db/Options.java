@@ -170,7 +170,9 @@ public final class Options implements Cloneable {
         return copy.checked();
     }
 
-    /** Memory for recent entries. When it is full, or other databases need the memory, they are flushed to an SSTable. */
+    /**
+     * Memory for recent entries. When it is full, or other databases need the memory, they are flushed to an SSTable.
+     */
     public long memtableSizeLimit() {
         return memtableSizeLimit;
     }
@@ -230,7 +232,9 @@ public final class Options implements Cloneable {
         return copy.checked();
     }
 
-    /** The most memory for cached pages of SSTables. The cache is smaller if those of all databases exceed the budget. */
+    /**
+     * The most memory for cached pages of SSTables. The cache is smaller if those of all databases exceed the budget.
+     */
     public long pageCacheSize() {
         return pageCacheSize;
     }
@@ -419,8 +423,8 @@ public final class Options implements Cloneable {
     }
 
     /**
-     * The least milliseconds between two roots of a proved table. A proof of the present waits up to this long if the table
-     * has just changed. Every root stays in the ledger.
+     * The least milliseconds between two roots of a proved table. A proof of the present waits up to this long if the
+     * table has just changed. Every root stays in the ledger.
      */
     public long rootPauseMillis() {
         return rootPauseMillis;
@@ -492,8 +496,8 @@ public final class Options implements Cloneable {
     }
 
     /**
-     * As {@link Retention#pauseWhile}, but from the moment at which the database opens. An empty reason stands for a short
-     * and usual pause, which health does not report.
+     * As {@link Retention#pauseWhile}, but from the moment at which the database opens. An empty reason stands for a
+     * short and usual pause, which health does not report.
      *
      * @hidden
      */

@@ -8,8 +8,8 @@ import java.util.Locale;
  */
 public enum Packing {
     /**
-     * Uses the choice stored in the data directory. Packing is on for a new database, and for a new cluster member whose leader
-     * packs. It is off for a restored database, and for one created by release 0.4.0 or older.
+     * Uses the choice stored in the data directory. Packing is on for a new database, and for a new cluster member
+     * whose leader packs. It is off for a restored database, and for one created by release 0.4.0 or older.
      */
     AUTO,
     /** It packs, and the directory remembers that. */

@@ -36,8 +36,8 @@ import org.jspecify.annotations.Nullable;
  * {@code _credentials}. They are erased when they are replaced or revoked. This class compares them, and nothing ever
  * returns them to a caller.
  *
- * <p>A principal of single sign-on has the name {@code sso-ID} in {@code _principals}. Its real name and its account are
- * a credential, so its removal erases them. Until then, all methods give the real name.
+ * <p>A principal of single sign-on has the name {@code sso-ID} in {@code _principals}. Its real name and its account
+ * are a credential, so its removal erases them. Until then, all methods give the real name.
  *
  * <p>A method that changes something returns when the change is durable and the replaced or revoked credentials are
  * overwritten on the disk. The last argument {@code author} is the id of the principal who makes the change, or an
@@ -260,7 +260,8 @@ public final class Principals {
     /**
      * The principal of a member of a {@linkplain #addGroup group}. At the first login this adds it, without grants.
      *
-     * <p>A removal erases whose account it was. So a token that is older than any removal of such a principal adds none.
+     * <p>A removal erases whose account it was. So a token that is older than any removal of such a principal adds
+     * none.
      *
      * @param names the first one is taken that is valid and cannot be mistaken for a principal of another kind
      * @param issuedAt when the provider has issued the token, in microseconds since the Unix epoch
@@ -337,7 +338,10 @@ public final class Principals {
         return principal;
     }
 
-    /** The rules of the ledger compare only the names in {@code _principals}, because no rule may depend on an erasable value. */
+    /**
+     * The rules of the ledger compare only the names in {@code _principals}, because no rule may depend on an erasable
+     * value.
+     */
     private void requireNoSignOnNamed(String name) throws IOException {
         Principal other = named(name);
         if (other != null && PrincipalReader.identity(views.get(), other.id()) != null) {
@@ -364,7 +368,8 @@ public final class Principals {
     }
 
     /**
-     * Removes a principal for good and erases its credentials, but not from older backup copies. Its name can be used again.
+     * Removes a principal for good and erases its credentials, but not from older backup copies. Its name can be used
+     * again.
      *
      * @throws RefusedException if there is no such principal
      */

@@ -65,8 +65,8 @@ public final class ProvedTables {
     }
 
     /**
-     * Records how many entries and keys the table has ever had, for evidence of a period. Release 0.4.0 cannot open the ledger
-     * afterwards.
+     * Records how many entries and keys the table has ever had, for evidence of a period. Release 0.4.0 cannot open the
+     * ledger afterwards.
      *
      * @return false if this database may not write them, for example because it is a backup copy
      */
@@ -83,11 +83,11 @@ public final class ProvedTables {
 
     /**
      * Proves one page of the answer to a question. Unless the question names a number of blocks, the answer covers
-     * every write completed before this call. That takes up to {@link Options#rootPauseMillis} if the table has just changed. A question with
-     * {@link StateQuestion#atLeast(long)} is content with an older state.
+     * every write completed before this call. That takes up to {@link Options#rootPauseMillis} if the table has just
+     * changed. A question with {@link StateQuestion#atLeast(long)} is content with an older state.
      *
-     * @param limit the most keys of a list, deleted ones included, or the most revisions of a history: 1 to {@link
-     *     #LIMIT_MAX}. A page also ends after about 1 MiB of keys and values
+     * @param limit the most keys of a list, deleted ones included, or the most revisions of a history: 1 to
+     *     {@link #LIMIT_MAX}. A page also ends after about 1 MiB of keys and values
      * @throws IllegalArgumentException if the limit is out of range, or the ledger has fewer blocks than asked
      * @throws RefusedException if the table is not proved
      * @throws CheckpointPendingException if much of the ledger must be read first. That continues in the background
@@ -111,8 +111,8 @@ public final class ProvedTables {
     }
 
     /**
-     * As {@link #prove(StateQuestion, int, Runnable)}, for the newest revision of a key. Instead of waiting for the next root,
-     * it answers with the last one and the entries since, unless these are too many.
+     * As {@link #prove(StateQuestion, int, Runnable)}, for the newest revision of a key. Instead of waiting for the
+     * next root, it answers with the last one and the entries since, unless these are too many.
      *
      * @param known the tail that the caller has checked last
      * @hidden

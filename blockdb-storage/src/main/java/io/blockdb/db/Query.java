@@ -103,7 +103,8 @@ public final class Query {
     }
 
     /**
-     * The most entries or groups of one page; default: 1,000. A page has fewer if their keys and sorted fields exceed 4 MiB.
+     * The most entries or groups of one page; default: 1,000. A page has fewer if their keys and sorted fields exceed 4
+     * MiB.
      *
      * @throws IllegalArgumentException unless it is 1 to {@link #LIMIT_MAX}
      */
@@ -229,7 +230,9 @@ public final class Query {
         return outputs.isGrouped();
     }
 
-    /** The names of the chosen fields, or of the values of a group, such as {@code date:month} and {@code sum(total)}. */
+    /**
+     * The names of the chosen fields, or of the values of a group, such as {@code date:month} and {@code sum(total)}.
+     */
     public List<String> columns() {
         return outputs.names();
     }
@@ -305,8 +308,8 @@ public final class Query {
     }
 
     /**
-     * The hit for an entry that was read without a search, or null if this query does not find it. Positions of such hits
-     * compare with each other, and with those of a search if the query has an order.
+     * The hit for an entry that was read without a search, or null if this query does not find it. Positions of such
+     * hits compare with each other, and with those of a search if the query has an order.
      */
     public Hits.@Nullable Hit match(Revision entry) {
         byte[] place = new QueryMatcher(criteria(), done -> {}).place(entry.value());

@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  * @param previous the last value that both came and went between the moments, or null
  * @param events the oldest first. Of more than {@value #EVENTS_MAX}, only those of the newest revisions
  * @param eventCount the number of all events
- * @param baseSequence its newest revision at the first moment, also if that is a delete or had expired; -1 if there is none
+ * @param baseSequence its newest revision at the first moment, also if that is a delete or had expired; -1 if there is
+ *     none
  */
 public record RecordChange(
         byte[] key,

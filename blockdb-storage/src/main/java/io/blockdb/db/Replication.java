@@ -12,8 +12,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts the writes of a database in order and has them applied. An embedded database applies its own writes. A member of a
- * cluster hands them to its group, which applies them on every member.
+ * Puts the writes of a database in order and has them applied. An embedded database applies its own writes. A member of
+ * a cluster hands them to its group, which applies them on every member.
  *
  * <p>Threading: one thread at a time calls {@link #replicate}; the other methods may be called from any thread.
  *
@@ -33,14 +33,15 @@ public interface Replication {
     /**
      * Commits a group of batches. May block while too much is under way.
      *
-     * <p>The future completes once the group is durable, applied to this database and visible to its readers. It must complete
-     * in every case, also when the cluster ends: closing the database waits for it. Groups may complete in any order.
+     * <p>The future completes once the group is durable, applied to this database and visible to its readers. It must
+     * complete in every case, also when the cluster ends: closing the database waits for it. Groups may complete in any
+     * order.
      *
      * @param batches at least one, prepared
-     * @return the outcome of each batch, in order. It fails with a {@link ReadOnlyException} or a {@link
-     *     io.blockdb.ledger.DiskFullException} if nothing was written, with an {@link OutcomeUnknownException} if it is not
-     *     known whether something was, and with another {@link IOException} if the decision could not be made; then nothing
-     *     was written either
+     * @return the outcome of each batch, in order. It fails with a {@link ReadOnlyException} or a
+     *     {@link io.blockdb.ledger.DiskFullException} if nothing was written, with an {@link OutcomeUnknownException}
+     *     if it is not known whether something was, and with another {@link IOException} if the decision could not be
+     *     made; then nothing was written either
      */
     CompletableFuture<List<Outcome>> replicate(List<Batch> batches);
 
@@ -54,8 +55,8 @@ public interface Replication {
     }
 
     /**
-     * Returns once the ledger's first blocks may be signed. A cluster allows it after a majority of its members has reported the
-     * same root.
+     * Returns once the ledger's first blocks may be signed. A cluster allows it after a majority of its members has
+     * reported the same root.
      *
      * @param blocks how many blocks the signature is to cover
      * @param root root of the tree of these blocks, as this database has it
@@ -94,7 +95,9 @@ public interface Replication {
     /** Names of the other nodes that keep this ledger. Each signs with keys of its own. */
     Set<String> otherNodes();
 
-    /** Asks the other nodes for their keys. A replication that cannot ask assumes that they sign, and may have any key. */
+    /**
+     * Asks the other nodes for their keys. A replication that cannot ask assumes that they sign, and may have any key.
+     */
     default KeyCensus census() {
         return new KeyCensus(otherNodes().stream()
                 .map(name -> new KeyCensus.Member(name, null, true))

@@ -31,8 +31,8 @@ public final class Resources implements AutoCloseable {
      * Reserves nothing yet: memory is taken and threads are started when they are needed.
      *
      * @param pageCacheSize bytes for pages of the index, instead of {@link Options#pageCacheSize}
-     * @param memtableMemory bytes for entries that are not in SSTables yet, in all databases together. A database still flushes a
-     *     memtable that reaches its own {@link Options#memtableSizeLimit}
+     * @param memtableMemory bytes for entries that are not in SSTables yet, in all databases together. A database still
+     *     flushes a memtable that reaches its own {@link Options#memtableSizeLimit}
      * @param threads how many databases can flush at the same time. As many can compact meanwhile
      */
     public Resources(long pageCacheSize, long memtableMemory, int threads) {

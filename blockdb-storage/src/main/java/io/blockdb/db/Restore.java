@@ -32,13 +32,14 @@ public final class Restore {
 
     /**
      * Creates a database from a backup. Without its private keys the database can be read and written, but it signs
-     * nothing until it gets a key. Blocks that somebody has written to the backup count as unsigned, and cause a warning in the log.
+     * nothing until it gets a key. Blocks that somebody has written to the backup count as unsigned, and cause a
+     * warning in the log.
      *
-     * @param directory a directory that is empty or does not exist. It opens as a database only when it is complete. A damaged
-     *     time stamp is left out, and listed in its file {@code LOST.jsonl}
+     * @param directory a directory that is empty or does not exist. It opens as a database only when it is complete. A
+     *     damaged time stamp is left out, and listed in its file {@code LOST.jsonl}
      * @param options how to open the database
-     * @param trusted keys that must have signed every block. Null to use the keys that the backup itself names,
-     *     which detects damage but not forgery
+     * @param trusted keys that must have signed every block. Null to use the keys that the backup itself names, which
+     *     detects damage but not forgery
      * @throws BackupRefusedException if the directory is not empty, or the backup cannot be proved
      * @throws io.blockdb.ledger.DiskFullException if there is too little space; the next call continues
      * @throws IOException if a file cannot be read or written; the next call continues
@@ -88,7 +89,8 @@ public final class Restore {
     }
 
     /**
-     * As {@link #restore}, for a backup of all shards. The directory gets shard 0, and {@code shards/N} in it gets shard N.
+     * As {@link #restore}, for a backup of all shards. The directory gets shard 0, and {@code shards/N} in it gets
+     * shard N.
      *
      * @param trusted a verifier for each ledger, or none at all
      * @return by shard

@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
  * @param trusted a verifier for each ledger; or none, to trust the keys that the ledgers name
  * @param height of the last block to restore, or null. Not with shards
  * @param time no later block is restored, or null; in microseconds since the Unix epoch
- * @param laterProtections whether to carry the holds, longer periods, revoked rights and retired keys of the blocks that are
- *     left out
+ * @param laterProtections whether to carry the holds, longer periods, revoked rights and retired keys of the blocks
+ *     that are left out
  * @hidden
  */
 @Internal

@@ -17,12 +17,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The retention rules and legal holds of a database. Both are entries of the ledger, and bind everybody: an erasure that
- * breaks one is refused with {@link RefusedException.Reason#RETAINED}. The first use raises the level of the ledger, so
- * older releases no longer open it.
+ * The retention rules and legal holds of a database. Both are entries of the ledger, and bind everybody: an erasure
+ * that breaks one is refused with {@link RefusedException.Reason#RETAINED}. The first use raises the level of the
+ * ledger, so older releases no longer open it.
  *
- * <p>Each change records an author, which may be an empty string, and returns once it is durable. If the database continues another
- * one, a warning in the log says that a hold or its release must be repeated there.
+ * <p>Each change records an author, which may be an empty string, and returns once it is durable. If the database
+ * continues another one, a warning in the log says that a hold or its release must be repeated there.
  *
  * <p>Threading: any thread.
  */
@@ -76,15 +76,16 @@ public final class Retention {
      * their space is free. It trusts the clock, even if that has just leapt ahead.
      *
      * @return the number of values that were erased
-     * @throws RefusedException if a table has such a rule, and the erasure {@linkplain #waitsFor waits} for {@link #resume}
+     * @throws RefusedException if a table has such a rule, and the erasure {@linkplain #waitsFor waits} for
+     *     {@link #resume}
      */
     public long eraseDue() throws IOException {
         return sweeper.eraseDue();
     }
 
     /**
-     * Why the erasure by age waits for {@link #resume}: a sentence for each restore, recovery or repair that may have lost a
-     * hold or a longer period. Empty if it does not wait.
+     * Why the erasure by age waits for {@link #resume}: a sentence for each restore, recovery or repair that may have
+     * lost a hold or a longer period. Empty if it does not wait.
      */
     public List<String> waitsFor() throws IOException {
         return writePath.breaks().unresumed().stream().map(Break::sentence).toList();

@@ -109,8 +109,8 @@ public final class Revision {
     }
 
     /**
-     * Who wrote it; empty if none was recorded. {@link io.blockdb.base.Author#parse} finds the end user in it. The index
-     * has no authors, so this reads the entry's block, and the database must be open.
+     * Who wrote it; empty if none was recorded. {@link io.blockdb.base.Author#parse} finds the end user in it. The
+     * index has no authors, so this reads the entry's block, and the database must be open.
      *
      * @throws IllegalStateException if the entry is not committed yet
      */

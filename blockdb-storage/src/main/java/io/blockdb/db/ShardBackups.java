@@ -45,7 +45,8 @@ public final class ShardBackups implements BackupSource, BackupShard {
     }
 
     /**
-     * Makes or updates a backup of all shards at one closed cut. After a failure the directory is still the earlier backup.
+     * Makes or updates a backup of all shards at one closed cut. After a failure the directory is still the earlier
+     * backup.
      *
      * @param sources by shard
      * @throws BackupRefusedException if the directory holds anything but a backup of these ledgers

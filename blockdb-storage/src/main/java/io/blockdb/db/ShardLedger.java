@@ -113,7 +113,10 @@ public final class ShardLedger {
         return state.level();
     }
 
-    /** Says once that an earlier release can no longer open this ledger, because of a new level or of packing since the open. */
+    /**
+     * Says once that an earlier release can no longer open this ledger, because of a new level or of packing since the
+     * open.
+     */
     public Optional<String> takeDowngradeWarning() {
         return state.downgradeWarning().take();
     }
@@ -129,8 +132,8 @@ public final class ShardLedger {
     }
 
     /**
-     * Stores a break durably, and writes its entry. It only waits for a later write while a member lacks the level, if the disk
-     * is full or does not answer, or if a write could fork the ledger of a cluster. Repeating it adds nothing.
+     * Stores a break durably, and writes its entry. It only waits for a later write while a member lacks the level, if
+     * the disk is full or does not answer, or if a write could fork the ledger of a cluster. Repeating it adds nothing.
      */
     public void record(Break added) throws IOException {
         writePath.record(added);
@@ -211,16 +214,16 @@ public final class ShardLedger {
     }
 
     /**
-     * Ends a part in the block of the next write, or alone if none comes in time. The future completes in the committing
-     * thread, so what depends on it must not block.
+     * Ends a part in the block of the next write, or alone if none comes in time. The future completes in the
+     * committing thread, so what depends on it must not block.
      */
     public CompletableFuture<Commit> endWithNext(Operation.EndPart step, Duration patience) throws IOException {
         return propose("", List.of(step), List.of(), null, patience);
     }
 
     /**
-     * As {@link #write}, but does not wait for the answer, and does not try again if a table has changed. The future completes in
-     * the committing thread, so what depends on it must not block.
+     * As {@link #write}, but does not wait for the answer, and does not try again if a table has changed. The future
+     * completes in the committing thread, so what depends on it must not block.
      *
      * @param patience how long the batch may wait to share the block of the next write
      */
@@ -322,8 +325,8 @@ public final class ShardLedger {
     }
 
     /**
-     * Erases values of one key, and the intention of each that a part has written. Waits for open parts that read or write its key.
-     * Leaves out the values that are erased already.
+     * Erases values of one key, and the intention of each that a part has written. Waits for open parts that read or
+     * write its key. Leaves out the values that are erased already.
      *
      * @throws LockedException if such a part does not end in time
      */
@@ -391,7 +394,10 @@ public final class ShardLedger {
         return outcome == null || done == null ? sequence : done.prepared() - (outcome.sequence() - sequence);
     }
 
-    /** What the blocks from a sequence to the end of a snapshot need of other ledgers: for each block and ledger the newest entry. */
+    /**
+     * What the blocks from a sequence to the end of a snapshot need of other ledgers: for each block and ledger the
+     * newest entry.
+     */
     public List<Dependency> dependencies(long from, Snapshot to) throws IOException {
         List<Dependency> found = new ArrayList<>();
         for (long next = from; next < to.sequence(); ) {

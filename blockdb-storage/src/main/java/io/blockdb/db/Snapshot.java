@@ -136,8 +136,8 @@ public final class Snapshot {
     }
 
     /**
-     * Passes the key and the sequence of every revision in a range to an action, including those of deleted and expired keys.
-     * It stops when the action returns false.
+     * Passes the key and the sequence of every revision in a range to an action, including those of deleted and expired
+     * keys. It stops when the action returns false.
      *
      * @hidden
      */
@@ -245,8 +245,8 @@ public final class Snapshot {
     }
 
     /**
-     * The same snapshot with the entries that have expired since its moment. That is the time that it was asked for, or else that
-     * of its newest block.
+     * The same snapshot with the entries that have expired since its moment. That is the time that it was asked for, or
+     * else that of its newest block.
      */
     public Snapshot withSinceExpired() {
         return with(view.at(view.entries(), moment.time()));
@@ -267,9 +267,10 @@ public final class Snapshot {
     }
 
     /**
-     * A page of what has happened to the records of a table after an earlier snapshot, up to this one. Both count {@linkplain
-     * #withSinceExpired as they were}. If a search for an end user leaves out entries of {@code several users},
-     * it logs a warning. {@link #activity(Snapshot, ActivityQuery, String)} returns that warning with its page.
+     * A page of what has happened to the records of a table after an earlier snapshot, up to this one. Both count
+     * {@linkplain #withSinceExpired as they were}. If a search for an end user leaves out entries of
+     * {@code several users}, it logs a warning. {@link #activity(Snapshot, ActivityQuery, String)} returns that warning
+     * with its page.
      *
      * @param from null to begin before the first entry
      * @throws IllegalArgumentException if it is later than this one, or of another database
@@ -346,9 +347,10 @@ public final class Snapshot {
      * Returns one page of the entries that were written between an earlier snapshot and this one, the newest first.
      *
      * @param from null to begin before the first entry
-     * @param cursor null for the first page, and then {@link Activity#cursor}. It works in a later snapshot too.
-     *     Even an edited one stays between the two snapshots
-     * @throws IllegalArgumentException if the other snapshot or the cursor is later than this one, or of another database
+     * @param cursor null for the first page, and then {@link Activity#cursor}. It works in a later snapshot too. Even
+     *     an edited one stays between the two snapshots
+     * @throws IllegalArgumentException if the other snapshot or the cursor is later than this one, or of another
+     *     database
      */
     public Activity activity(@Nullable Snapshot from, ActivityQuery query, @Nullable String cursor) throws IOException {
         requireSameDatabase(from);

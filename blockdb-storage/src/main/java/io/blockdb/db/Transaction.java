@@ -33,11 +33,11 @@ import org.jspecify.annotations.Nullable;
  * nothing that was read has changed. Otherwise it throws a {@link ConflictException}, and nothing is written.
  *
  * <p><b>What a caller must not do.</b> Do not keep a transaction open while you wait for a person or for another
- * system: others wait for its locks, and a conflict becomes likely. Do not write to the same keys with {@link BlockDb#put}
- * or {@link BlockDb#write} meanwhile: the transaction would meet its own write as a conflict.
+ * system: others wait for its locks, and a conflict becomes likely. Do not write to the same keys with
+ * {@link BlockDb#put} or {@link BlockDb#write} meanwhile: the transaction would meet its own write as a conflict.
  *
- * <p>A transaction has the limits of a {@link WriteBatch}: 10,000 writes, 10,000 keys read, and 8 MiB. It cannot read or
- * write system tables. Keys and values are not copied; do not change their arrays before it has ended.
+ * <p>A transaction has the limits of a {@link WriteBatch}: 10,000 writes, 10,000 keys read, and 8 MiB. It cannot read
+ * or write system tables. Keys and values are not copied; do not change their arrays before it has ended.
  *
  * <p>Threading: one thread at a time.
  */
@@ -120,8 +120,8 @@ public final class Transaction implements AutoCloseable {
     }
 
     /**
-     * Says whether the author will verify the commit. The entry before it shows where it begins, so {@link #commitAsync}
-     * then lets it follow no entry of another author in its block.
+     * Says whether the author will verify the commit. The entry before it shows where it begins, so
+     * {@link #commitAsync} then lets it follow no entry of another author in its block.
      *
      * @hidden
      */

@@ -40,8 +40,8 @@ import org.jspecify.annotations.Nullable;
  * every member ({@link DistributedLocks}). All other locks last only for one command or commit, and stay on this
  * member. Every write and every lock request waits for both kinds.
  *
- * <p><b>Ids.</b> A caller that loses the answer to a commit does not know what became of it. If the transaction was begun
- * with an id, {@link #outcome} tells. Each such transaction adds one entry to the ledger.
+ * <p><b>Ids.</b> A caller that loses the answer to a commit does not know what became of it. If the transaction was
+ * begun with an id, {@link #outcome} tells. Each such transaction adds one entry to the ledger.
  *
  * <p>Threading: any thread.
  */

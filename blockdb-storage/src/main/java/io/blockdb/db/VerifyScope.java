@@ -72,16 +72,16 @@ public final class VerifyScope {
     }
 
     /**
-     * The same scope, with the directory for the temporary files of proved tables. Without it, a database that is open for
-     * writing uses its own directory, and any other uses the system's temporary directory. A server ignores it.
+     * The same scope, with the directory for the temporary files of proved tables. Without it, a database that is open
+     * for writing uses its own directory, and any other uses the system's temporary directory. A server ignores it.
      */
     public VerifyScope withTempDirectory(Path directory) {
         return new VerifyScope(fromHeight, quick, table, key, claims, directory, keptFree);
     }
 
     /**
-     * The same scope, with the number of bytes that the temporary files must leave free on their disk. If they do not fit,
-     * the verification throws a {@code DiskFullException}. They always leave room for the writes of this process.
+     * The same scope, with the number of bytes that the temporary files must leave free on their disk. If they do not
+     * fit, the verification throws a {@code DiskFullException}. They always leave room for the writes of this process.
      *
      * @throws IllegalArgumentException if the number is negative
      */

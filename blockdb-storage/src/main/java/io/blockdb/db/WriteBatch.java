@@ -72,8 +72,8 @@ public final class WriteBatch {
 
     /**
      * Writes the batch only if no key of a range has changed since a snapshot was taken: none was put, deleted or
-     * erased, or has expired. The ranges of a batch may have 10,000 keys together, deleted and expired ones included. As {@link
-     * #expect}.
+     * erased, or has expired. The ranges of a batch may have 10,000 keys together, deleted and expired ones included.
+     * As {@link #expect}.
      */
     public WriteBatch expectUnchanged(TableName table, KeyRange range, Snapshot snapshot) {
         return expect(new Condition.RangeUnchanged(table, range, snapshot.sequence(), snapshot.timeMicros()));

@@ -3,8 +3,9 @@ package io.blockdb.hashing;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes the SHA-256 of independent messages. A message consists of calls of {@code update}, and ends with {@link #digestTo}.
- * Its bytes are consumed at once, but its hash may arrive in the target at any time until {@link #flush} returns.
+ * Computes the SHA-256 of independent messages. A message consists of calls of {@code update}, and ends with
+ * {@link #digestTo}. Its bytes are consumed at once, but its hash may arrive in the target at any time until
+ * {@link #flush} returns.
  *
  * <p>Threading: one thread.
  */
@@ -18,8 +19,8 @@ public sealed interface HashBatch extends AutoCloseable permits JdkHashBatch, Ve
     }
 
     /**
-     * A vectorised batch, or null if the JDK is at least as fast for this many messages. Use it only for hashes that are compared
-     * and discarded, and repeat the check with the JDK before reporting a mismatch.
+     * A vectorised batch, or null if the JDK is at least as fast for this many messages. Use it only for hashes that
+     * are compared and discarded, and repeat the check with the JDK before reporting a mismatch.
      */
     static @Nullable HashBatch vectorised(int messages) {
         return VectorHashing.acquire(messages);

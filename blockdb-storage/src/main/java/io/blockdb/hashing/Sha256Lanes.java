@@ -9,9 +9,9 @@ import java.util.Arrays;
 import java.util.stream.IntStream;
 
 /**
- * The SHA-256 compression function (FIPS 180-4, section 6.2.2) for many messages side by side. Each variable of the standard is an
- * array with one element, or lane, per message. The JIT compiler turns the loops over the lanes into SIMD instructions, so this
- * needs neither native code nor the incubating Vector API.
+ * The SHA-256 compression function (FIPS 180-4, section 6.2.2) for many messages side by side. Each variable of the
+ * standard is an array with one element, or lane, per message. The JIT compiler turns the loops over the lanes into
+ * SIMD instructions, so this needs neither native code nor the incubating Vector API.
  *
  * <p>Threading: one thread at a time.
  */
@@ -43,8 +43,8 @@ final class Sha256Lanes {
     private final int[][] schedule = new int[16][CAPACITY];
 
     /**
-     * The parts of a round. JDK 17 vectorises only loops with a short body, and not reliably once they are inlined. A single call
-     * site with four targets prevents the inlining.
+     * The parts of a round. JDK 17 vectorises only loops with a short body, and not reliably once they are inlined. A
+     * single call site with four targets prevents the inlining.
      */
     private enum Step {
         /** Computes the round's word. The first 16 rounds take theirs from the message. */

@@ -7,8 +7,8 @@ import java.util.Arrays;
 import java.util.function.Consumer;
 
 /**
- * Collects padded messages, and hashes them in {@link Sha256Lanes}. It takes about 240 KB, so it is reused. Messages may be erasable
- * values, so none of their bytes remains after {@link #close}.
+ * Collects padded messages, and hashes them in {@link Sha256Lanes}. It takes about 240 KB, so it is reused. Messages
+ * may be erasable values, so none of their bytes remains after {@link #close}.
  */
 final class VectorHashBatch implements HashBatch {
     /** With fewer lanes, starting the loops costs more than vectorising them saves. */
@@ -80,8 +80,8 @@ final class VectorHashBatch implements HashBatch {
     }
 
     /**
-     * The longest messages get the first lanes, so the lanes that still have a block are always a prefix. Those that would leave too
-     * few lanes at work go to the JDK.
+     * The longest messages get the first lanes, so the lanes that still have a block are always a prefix. Those that
+     * would leave too few lanes at work go to the JDK.
      */
     @Override
     public void flush() {

@@ -13,9 +13,10 @@ import org.slf4j.LoggerFactory;
 /**
  * Decides whether this process uses vectorised hashing, and pools its buffers.
  *
- * <p>The JDK is faster on processors with SHA instructions, and wherever the JIT compiler has not vectorised the loops. Java reports
- * neither, so both implementations are timed on a sample. The trial is repeated at growing intervals, because compilation changes
- * its outcome. A process that hashes little never runs one. Only speed depends on the choice.
+ * <p>The JDK is faster on processors with SHA instructions, and wherever the JIT compiler has not vectorised the loops.
+ * Java reports neither, so both implementations are timed on a sample. The trial is repeated at growing intervals,
+ * because compilation changes its outcome. A process that hashes little never runs one. Only speed depends on the
+ * choice.
  *
  * <p>Threading: any thread.
  */
@@ -34,12 +35,15 @@ public final class VectorHashing {
     private static final int TRIAL_MESSAGE_LENGTH = 100;
     private static final int TRIAL_ROUNDS = 6;
 
-    /** The part of the JDK's time that vectorised hashing must stay below. The margin allows for batches smaller than the trial's. */
+    /**
+     * The part of the JDK's time that vectorised hashing must stay below. The margin allows for batches smaller than
+     * the trial's.
+     */
     private static final double TIME_RATIO_MAX = 0.8;
 
     /**
-     * A busy JIT compiler drops methods that only the trials call. So where vectorised hashing is expected to win, it is used for this
-     * many messages whatever the trials say.
+     * A busy JIT compiler drops methods that only the trials call. So where vectorised hashing is expected to win, it
+     * is used for this many messages whatever the trials say.
      */
     private static final long WARM_UP_MESSAGES = 1 << 21;
 

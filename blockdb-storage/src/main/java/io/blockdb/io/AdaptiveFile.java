@@ -10,8 +10,8 @@ import org.slf4j.LoggerFactory;
 /**
  * A mapped file that is read with system calls while its {@link MapPolicy} says so.
  *
- * <p>The map stays, and costs nothing while it is not read. Another process may delete the file, which then cannot be opened,
- * or opened again after an interrupt. So the map takes over for good when a system call fails.
+ * <p>The map stays, and costs nothing while it is not read. Another process may delete the file, which then cannot be
+ * opened, or opened again after an interrupt. So the map takes over for good when a system call fails.
  */
 final class AdaptiveFile implements MappedFile {
     private static final Logger LOG = LoggerFactory.getLogger(AdaptiveFile.class);

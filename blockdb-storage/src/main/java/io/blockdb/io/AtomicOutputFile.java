@@ -14,8 +14,9 @@ import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file of the user that gets its name only when it is complete and on disk. Until then it is {@code NAME.NUMBER.part},
- * so several programs may write it at once. A device or a pipe is written directly, and a symbolic link is followed.
+ * A file of the user that gets its name only when it is complete and on disk. Until then it is
+ * {@code NAME.NUMBER.part}, so several programs may write it at once. A device or a pipe is written directly, and a
+ * symbolic link is followed.
  *
  * <p>It needs only the JDK. The files of a database are replaced by {@link AtomicFileWriter}.
  */

@@ -18,8 +18,8 @@ public record DirectorySize(long bytes, long files) {
     }
 
     /**
-     * Measures a directory that may change meanwhile. What is gone, or hidden from this user, does not count. Symbolic links
-     * to directories below it are not followed, because they may lead anywhere.
+     * Measures a directory that may change meanwhile. What is gone, or hidden from this user, does not count. Symbolic
+     * links to directories below it are not followed, because they may lead anywhere.
      *
      * @param except names in the directory itself that do not count
      */

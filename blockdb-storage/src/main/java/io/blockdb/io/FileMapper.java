@@ -15,8 +15,8 @@ import org.slf4j.LoggerFactory;
  * attempt would log errors and stack traces. Other obstacles (a JVM without Unsafe, a missing jar) show up at the first
  * file.
  *
- * <p>The system property {@code blockdb.chronicle=false} chooses the JDK. That suits a process that reads a few keys and
- * ends, because Chronicle takes long to start.
+ * <p>The system property {@code blockdb.chronicle=false} chooses the JDK. That suits a process that reads a few keys
+ * and ends, because Chronicle takes long to start.
  *
  * <p>Threading: any thread.
  */

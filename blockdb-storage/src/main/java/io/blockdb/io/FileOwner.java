@@ -14,7 +14,9 @@ public final class FileOwner {
 
     private FileOwner() {}
 
-    /** Returns text to append to the message of a failure. It is empty unless access to another user's file was denied. */
+    /**
+     * Returns text to append to the message of a failure. It is empty unless access to another user's file was denied.
+     */
     public static String note(Throwable failure) {
         return failure instanceof AccessDeniedException denied && denied.getFile() != null
                 ? note(denied.getFile(), System.getProperty("user.name"))

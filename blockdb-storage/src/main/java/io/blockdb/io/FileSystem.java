@@ -85,7 +85,10 @@ public interface FileSystem {
     /** Whether there is a directory with this name. */
     boolean isDirectory(Path path) throws IOException;
 
-    /** Whether two paths share their free space, after following links. True if one does not exist, or the system does not say. */
+    /**
+     * Whether two paths share their free space, after following links. True if one does not exist, or the system does
+     * not say.
+     */
     default boolean isSameVolume(Path one, Path other) throws IOException {
         return true;
     }
@@ -115,7 +118,9 @@ public interface FileSystem {
      */
     void rename(Path from, Path to) throws IOException;
 
-    /** Moves a file or directory to a free name in another directory of the same disk. Sync both directories afterwards. */
+    /**
+     * Moves a file or directory to a free name in another directory of the same disk. Sync both directories afterwards.
+     */
     void move(Path from, Path to) throws IOException;
 
     /**
@@ -140,7 +145,9 @@ public interface FileSystem {
         return key != null && key.equals(fileKey(other));
     }
 
-    /** What tells a file from all others that exist or are open. Null if it is missing, or the system has no such key. */
+    /**
+     * What tells a file from all others that exist or are open. Null if it is missing, or the system has no such key.
+     */
     default @Nullable Object fileKey(Path file) throws IOException {
         return null;
     }
@@ -160,8 +167,8 @@ public interface FileSystem {
     long usableSpace(Path path) throws IOException;
 
     /**
-     * Like {@link #usableSpace(Path)}. But if fewer than {@code wanted} bytes are free, first frees the space of deleted
-     * files that this process still has mapped. This may take as long as a garbage collection.
+     * Like {@link #usableSpace(Path)}. But if fewer than {@code wanted} bytes are free, first frees the space of
+     * deleted files that this process still has mapped. This may take as long as a garbage collection.
      */
     default long usableSpace(Path path, long wanted) throws IOException {
         return usableSpace(path);

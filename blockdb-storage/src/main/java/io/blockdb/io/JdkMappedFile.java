@@ -19,7 +19,10 @@ import org.jspecify.annotations.Nullable;
 final class JdkMappedFile implements MappedFile {
     private static final int PART_BITS = 30;
 
-    /** Whether a map was closed since {@link #collectDeleted} last collected. Otherwise a collection would unmap nothing. */
+    /**
+     * Whether a map was closed since {@link #collectDeleted} last collected. Otherwise a collection would unmap
+     * nothing.
+     */
     private static volatile boolean anyClosed;
 
     /** Whether a file that may still be mapped was deleted or replaced. */

@@ -8,8 +8,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides whether segments and SSTables are read from maps. They are while ledger, indexes and tree together fit into the
- * memory, with those of all shards. When a page of a map is missing, the kernel also reads many pages around it. A
+ * Decides whether segments and SSTables are read from maps. They are while ledger, indexes and tree together fit into
+ * the memory, with those of all shards. When a page of a map is missing, the kernel also reads many pages around it. A
  * positional read fetches only what it needs.
  *
  * <p>Threading: any thread.

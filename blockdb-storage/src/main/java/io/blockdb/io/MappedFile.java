@@ -54,16 +54,16 @@ public interface MappedFile extends Closeable {
     }
 
     /**
-     * Like {@link #get}, but a missing page may show later: as an {@link InternalError}, or at the latest as a failure of this
-     * thread's next {@code get} or {@code getInt}. Do not use the bytes before that.
+     * Like {@link #get}, but a missing page may show later: as an {@link InternalError}, or at the latest as a failure
+     * of this thread's next {@code get} or {@code getInt}. Do not use the bytes before that.
      */
     default void copy(long position, byte[] target, int offset, int length) throws IOException {
         get(position, target, offset, length);
     }
 
     /**
-     * Copies pieces of several files, each to the start of its target. Nothing comes between the copies, so the processor
-     * waits for the memory of several at the same time. Pieces without a file are left out.
+     * Copies pieces of several files, each to the start of its target. Nothing comes between the copies, so the
+     * processor waits for the memory of several at the same time. Pieces without a file are left out.
      *
      * @return false if a page is missing; the targets then contain anything, and {@link #get} says what is wrong
      */

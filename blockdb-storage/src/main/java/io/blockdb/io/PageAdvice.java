@@ -7,9 +7,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * Calls {@code madvise(MADV_WILLNEED)}, which starts to read mapped pages and does not wait for them. Java 17 has no public
- * way to do that: {@code MappedByteBuffer.load} makes the same call, but then waits. So this takes the JDK's native method, as
- * Chronicle does to map a file. A JVM without that method reads nothing ahead.
+ * Calls {@code madvise(MADV_WILLNEED)}, which starts to read mapped pages and does not wait for them. Java 17 has no
+ * public way to do that: {@code MappedByteBuffer.load} makes the same call, but then waits. So this takes the JDK's
+ * native method, as Chronicle does to map a file. A JVM without that method reads nothing ahead.
  */
 final class PageAdvice {
     private static volatile @Nullable Method advise = find();

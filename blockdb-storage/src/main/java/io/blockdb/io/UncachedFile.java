@@ -10,8 +10,8 @@ public interface UncachedFile extends ReadableFile {
     boolean isDirect();
 
     /**
-     * Forgets what was read ahead, and frees its memory. The next direct read goes to the disk, and fails if the file has
-     * lost its name.
+     * Forgets what was read ahead, and frees its memory. The next direct read goes to the disk, and fails if the file
+     * has lost its name.
      */
     default void dropWindow() {}
 }

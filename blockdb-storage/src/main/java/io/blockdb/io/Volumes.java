@@ -51,8 +51,8 @@ public record Volumes(FileSystem fileSystem, Path root, Path ledger) {
     }
 
     /**
-     * How much a database on two volumes can grow until one of them has only {@code kept} bytes free. The ledger and the
-     * other files grow in proportion to their present sizes.
+     * How much a database on two volumes can grow until one of them has only {@code kept} bytes free. The ledger and
+     * the other files grow in proportion to their present sizes.
      */
     public long growthLeft(long ledgerBytes, long otherBytes, long kept) throws IOException {
         double ofLedger = Math.max(1, ledgerBytes);
@@ -63,8 +63,8 @@ public record Volumes(FileSystem fileSystem, Path root, Path ledger) {
     }
 
     /**
-     * Refuses if an entry of a directory is a mount point, which cannot be renamed, or a symbolic link, whose files would
-     * stay where they are.
+     * Refuses if an entry of a directory is a mount point, which cannot be renamed, or a symbolic link, whose files
+     * would stay where they are.
      *
      * @param advice what the operator can do instead
      */

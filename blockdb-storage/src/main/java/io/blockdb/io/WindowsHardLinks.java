@@ -9,7 +9,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Counts the names of a file on Windows. Java cannot do that there, but {@code fsutil hardlink list} prints a line for each.
+ * Counts the names of a file on Windows. Java cannot do that there, but {@code fsutil hardlink list} prints a line for
+ * each.
  *
  * @param fsutil the program
  */

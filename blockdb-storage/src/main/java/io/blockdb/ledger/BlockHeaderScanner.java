@@ -9,9 +9,9 @@ import java.io.Closeable;
 import java.io.IOException;
 
 /**
- * Reads the block headers of the ledger in order and hashes them. It reads entries only in short frames. Only the chain is checked:
- * each header must contain the hash of the previous one. So if the last hash is the expected one, all headers were
- * correct.
+ * Reads the block headers of the ledger in order and hashes them. It reads entries only in short frames. Only the chain
+ * is checked: each header must contain the hash of the previous one. So if the last hash is the expected one, all
+ * headers were correct.
  *
  * <p>Threading: one thread at a time.
  */

@@ -45,7 +45,9 @@ final class BlockLookup {
         return read(pool.segmentOfSequence(sequence), Long.MAX_VALUE, sequence, reading);
     }
 
-    /** Reads the bodies of the blocks from the nearest frame in the index up to the one that contains a sequence number. */
+    /**
+     * Reads the bodies of the blocks from the nearest frame in the index up to the one that contains a sequence number.
+     */
     List<LedgerBlock> bodiesUpTo(@Nullable LedgerPoint head, long sequence) throws IOException {
         checkBelow("sequence", sequence, head == null ? 0 : head.entries());
         long number = pool.segmentOfSequence(sequence);

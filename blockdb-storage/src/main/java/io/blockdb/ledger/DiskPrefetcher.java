@@ -4,8 +4,9 @@ import io.blockdb.io.MapPolicy;
 import java.io.IOException;
 
 /**
- * Keeps several reads of a scan in flight when the ledger is larger than the memory. The values of neighbouring keys lie far
- * apart, so each needs a read of its own. This only fills the system's cache; the scan reads and checks each value as usual.
+ * Keeps several reads of a scan in flight when the ledger is larger than the memory. The values of neighbouring keys
+ * lie far apart, so each needs a read of its own. This only fills the system's cache; the scan reads and checks each
+ * value as usual.
  *
  * <p>Threading: any thread.
  */
@@ -26,8 +27,9 @@ public final class DiskPrefetcher {
     }
 
     /**
-     * How many values a scan should ask for next. A new scan is expected to be as long as the last one, because programs read
-     * pages of one size. One that goes on doubles its length. So no more is read in vain than scans have used.
+     * How many values a scan should ask for next. A new scan is expected to be as long as the last one, because
+     * programs read pages of one size. One that goes on doubles its length. So no more is read in vain than scans have
+     * used.
      */
     public int valuesAhead(long valuesRead) {
         return (int) Math.min(ValueBatch.VALUES_MAX, valuesRead == 0 ? lastLength : valuesRead);

@@ -82,7 +82,8 @@ final class FrameFormat {
     /**
      * The fields of a frame head.
      *
-     * @param shortLength length of the {@link ShortFrameFormat short frame} in which the block is stored; 0 if it is not
+     * @param shortLength length of the {@link ShortFrameFormat short frame} in which the block is stored; 0 if it is
+     *     not
      */
     record Head(
             long offset,

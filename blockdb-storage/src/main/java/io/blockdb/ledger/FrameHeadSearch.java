@@ -4,9 +4,9 @@ import io.blockdb.io.RandomAccessBytes;
 import java.io.IOException;
 
 /**
- * Searches a segment for frame heads, for example to continue after damage. Frames begin at multiples of 8 bytes. A head
- * is accepted if it is undamaged and contains the segment's nonce and its own offset, which no stored value can imitate.
- * Its other fields are not checked.
+ * Searches a segment for frame heads, for example to continue after damage. Frames begin at multiples of 8 bytes. A
+ * head is accepted if it is undamaged and contains the segment's nonce and its own offset, which no stored value can
+ * imitate. Its other fields are not checked.
  *
  * <p>Threading: one thread.
  */

@@ -25,9 +25,10 @@ import org.slf4j.LoggerFactory;
  * The frame indexes of a ledger's segments. That of the last segment stays in memory, and the others are cached. One
  * that is not in memory is read from its file, or begins empty and fills as the segment is walked.
  *
- * <p>A file only says where a search starts. The frame there must pass its checksum, and must have the segment's nonce and
- * the height and sequence that the file names. Otherwise the index is discarded, and the search starts at the first frame.
- * So a wrong file costs time, and changes no answer. A packed segment has a table of its own, and needs no index.
+ * <p>A file only says where a search starts. The frame there must pass its checksum, and must have the segment's nonce
+ * and the height and sequence that the file names. Otherwise the index is discarded, and the search starts at the first
+ * frame. So a wrong file costs time, and changes no answer. A packed segment has a table of its own, and needs no
+ * index.
  *
  * <p>Only {@link #storeSome} and {@link #storeKnown} change files. A reader never calls them.
  *

@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
  * Where the entries and values of a block lie in its frame. Finding that out checks the frame's structure, but no hash.
  *
  * @param leafOffsets of the entries' leaf data in the frame, and the end of the last
- * @param valueOffsets of the entries' values: in the frame if the value has its own frame, otherwise in the small values
+ * @param valueOffsets of the entries' values: in the frame if the value has its own frame, otherwise in the small
+ *     values
  * @param smallOffset of the small values in the frame
  */
 record FrameLayout(int[] leafOffsets, int[] valueOffsets, int smallOffset) {

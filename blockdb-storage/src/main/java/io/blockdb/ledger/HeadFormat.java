@@ -21,8 +21,8 @@ import java.nio.file.Path;
  * is one 24 104 the point after the last block (LedgerPoint)
  * </pre>
  *
- * <p>History: version 1, BlockDB 0.1. Version 2 has the same fields, and marks a ledger with packed segments. Each open reads
- * this record but few segments, so an older release would otherwise write to a ledger that it cannot read.
+ * <p>History: version 1, BlockDB 0.1. Version 2 has the same fields, and marks a ledger with packed segments. Each open
+ * reads this record but few segments, so an older release would otherwise write to a ledger that it cannot read.
  */
 final class HeadFormat {
     static final String FILE_NAME = "HEAD";

@@ -30,8 +30,9 @@ import org.jspecify.annotations.Nullable;
  * synced before the next one is created. After a failed write or sync the ledger accepts no more appends, because the
  * state on disk is unknown until the ledger is opened again.
  *
- * <p>Threading: {@link #append} and {@link #rollSegment} on the committer only; {@link #sync} and reads from any thread. There is no separate
- * write-ahead log, because two logs can disagree, and everything would be written and synced twice.
+ * <p>Threading: {@link #append} and {@link #rollSegment} on the committer only; {@link #sync} and reads from any
+ * thread. There is no separate write-ahead log, because two logs can disagree, and everything would be written and
+ * synced twice.
  */
 public final class Ledger implements AutoCloseable {
     private final Environment environment;
@@ -42,7 +43,9 @@ public final class Ledger implements AutoCloseable {
     private final List<String> recoveryNotes;
     private final boolean clean;
 
-    /** The height from which recovery has left blocks to {@link #replayFrom}; {@link Long#MAX_VALUE} if it left none. */
+    /**
+     * The height from which recovery has left blocks to {@link #replayFrom}; {@link Long#MAX_VALUE} if it left none.
+     */
     private final long skippedFrom;
 
     /** The head at a clean open, which the record of the clean close already contains; otherwise null. */
@@ -120,8 +123,8 @@ public final class Ledger implements AutoCloseable {
     }
 
     /**
-     * Like {@link #open}, for a caller that reads all blocks after {@code known} with {@link #replayFrom} before it uses
-     * the ledger in any other way. After a crash they are then checked once instead of twice.
+     * Like {@link #open}, for a caller that reads all blocks after {@code known} with {@link #replayFrom} before it
+     * uses the ledger in any other way. After a crash they are then checked once instead of twice.
      */
     public static Ledger openForReplay(
             Environment environment,
@@ -232,8 +235,8 @@ public final class Ledger implements AutoCloseable {
     }
 
     /**
-     * Why the data after the end of a read-only ledger could not be read, or null if there was none. Another process was
-     * writing it, or a crash tore it.
+     * Why the data after the end of a read-only ledger could not be read, or null if there was none. Another process
+     * was writing it, or a crash tore it.
      */
     public @Nullable String unfinished() {
         return unfinished;
@@ -397,8 +400,8 @@ public final class Ledger implements AutoCloseable {
      *
      * @param known a point of the ledger that is not before the head, or null if the ledger has no block
      * @return the new head
-     * @throws CorruptionException if the ledger is damaged after that point, or another one is in its place; the head is
-     *     the same as before
+     * @throws CorruptionException if the ledger is damaged after that point, or another one is in its place; the head
+     *     is the same as before
      */
     public @Nullable LedgerPoint refresh(@Nullable LedgerPoint known) throws IOException {
         LedgerRecovery.RecoveryResult found =

@@ -350,7 +350,9 @@ public final class LedgerBlock {
         }
     }
 
-    /** Whether a fast check confirms that every value is present and matches its entry. False does not mean corruption. */
+    /**
+     * Whether a fast check confirms that every value is present and matches its entry. False does not mean corruption.
+     */
     public boolean valuesAreConfirmed() {
         return VectorChecks.valuesMatch(this);
     }

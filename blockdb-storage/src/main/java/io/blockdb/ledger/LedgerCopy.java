@@ -33,11 +33,11 @@ import org.slf4j.LoggerFactory;
  *
  * <ul>
  *   <li>The target never loses a value. So a value that was erased in the source later stays in the target.
- *   <li>What an earlier run has copied is read again, in source and target. A damaged segment of the target is replaced,
- *       but only after the whole source was found intact.
- *   <li>A sealed segment without salted values is never overwritten, so source and target can share it through a hard link. But
- *       one flipped bit then destroys both. So a link is made only if the disk lacks ample room, and never in place of a file of
- *       the target. A later run with ample room replaces it by a copy.
+ *   <li>What an earlier run has copied is read again, in source and target. A damaged segment of the target is
+ *       replaced, but only after the whole source was found intact.
+ *   <li>A sealed segment without salted values is never overwritten, so source and target can share it through a hard
+ *       link. But one flipped bit then destroys both. So a link is made only if the disk lacks ample room, and never in
+ *       place of a file of the target. A later run with ample room replaces it by a copy.
  *   <li>A packed segment reads as the bytes from which it was made, so either side may have either form. It is copied
  *       packed, also in place of what the target has of it, unless it lacks a value of that part.
  *   <li>Values may be erased in the source during the copy. For every missing value the copy must contain the entry
@@ -66,7 +66,10 @@ public final class LedgerCopy {
     /** How many values each segment of the source lacked when {@link #checkSource} read it. */
     private final Map<Long, Long> missingInSource = new HashMap<>();
 
-    /** The segments whose unpacked file stays in the target, because a copy would only take room while another backup links to it. */
+    /**
+     * The segments whose unpacked file stays in the target, because a copy would only take room while another backup
+     * links to it.
+     */
     private final Set<Long> sharedWithBackups = new HashSet<>();
 
     private boolean targetHasPacked;
@@ -96,8 +99,8 @@ public final class LedgerCopy {
      * @param unexplained sequence numbers of values that were missing or half overwritten, but that no entry of the
      *     copy erased. The entry is after the end of the copy, so the copy must be extended
      * @param erasedKept number of values that are still in the target although entries of the copy erased them
-     * @param shared number of segments that are the same file in source and target, by a link of this run or an earlier one, or
-     *     that stay linked to another backup for lack of room
+     * @param shared number of segments that are the same file in source and target, by a link of this run or an earlier
+     *     one, or that stay linked to another backup for lack of room
      */
     public record Result(List<File> files, SequenceSet unexplained, long erasedKept, int shared) {}
 
@@ -186,7 +189,9 @@ public final class LedgerCopy {
                 : Ledger.GENESIS;
     }
 
-    /** Reads the source, and returns its erasures. The target may be the only good copy, so damage must stop the run. */
+    /**
+     * Reads the source, and returns its erasures. The target may be the only good copy, so damage must stop the run.
+     */
     private MissingValueCheck checkSource(SegmentPool pool, LedgerPoint through) throws IOException {
         MissingValueCheck found = new MissingValueCheck();
         LedgerPoint point = Ledger.GENESIS;
@@ -213,7 +218,10 @@ public final class LedgerCopy {
         return segment == end.place().segment() ? end : null;
     }
 
-    /** Reads the target up to a point, and replaces the segments that a restore would refuse, or that {@link #renew} improves. */
+    /**
+     * Reads the target up to a point, and replaces the segments that a restore would refuse, or that {@link #renew}
+     * improves.
+     */
     private void checkEarlier(SegmentPool pool, LedgerPoint end, MissingValueCheck inSource) throws IOException {
         MissingValueCheck all = new MissingValueCheck();
         Map<LedgerPoint, MissingValueCheck> withGaps = new HashMap<>();
@@ -248,11 +256,12 @@ public final class LedgerCopy {
     }
 
     /**
-     * Replaces an intact, sealed segment of the target by a copy of the source's file, if that ends a hard link or saves room.
+     * Replaces an intact, sealed segment of the target by a copy of the source's file, if that ends a hard link or
+     * saves room.
      *
      * @param end the point after the segment's last block
-     * @param held the values that the target's file lacks. The copy must lack no other, because the earlier backup may have no entry
-     *     that explains it
+     * @param held the values that the target's file lacks. The copy must lack no other, because the earlier backup may
+     *     have no entry that explains it
      */
     private void renew(SegmentPool pool, LedgerPoint start, LedgerPoint end, MissingValueCheck held)
             throws IOException {

@@ -64,8 +64,8 @@ public final class LedgerCursor implements Closeable {
     }
 
     /**
-     * Makes the cursor verify the checksums of all values without a salt, from a height on. Earlier blocks may lack the values that have
-     * their own frames, because the index needs only their places.
+     * Makes the cursor verify the checksums of all values without a salt, from a height on. Earlier blocks may lack the
+     * values that have their own frames, because the index needs only their places.
      */
     LedgerCursor replayingWithChecksFrom(long height) {
         replaying = true;

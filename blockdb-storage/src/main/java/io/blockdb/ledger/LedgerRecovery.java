@@ -32,8 +32,8 @@ import org.jspecify.annotations.Nullable;
  * </ol>
  *
  * <p>In read-only mode nothing is changed, and another process may append at the same time. So an unreadable end is
- * either torn or being written. Evidence of a longer ledger may be newer than what was read. Therefore damage counts only
- * if a second run finds it at the same place. A damaged ledger can be read up to the damage.
+ * either torn or being written. Evidence of a longer ledger may be newer than what was read. Therefore damage counts
+ * only if a second run finds it at the same place. A damaged ledger can be read up to the damage.
  */
 final class LedgerRecovery {
     private final FileSystem fileSystem;

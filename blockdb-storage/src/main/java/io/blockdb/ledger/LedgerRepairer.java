@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Examines a damaged ledger from its first block to its last, and finds what can be repaired: headers and seals from
- * neighbouring data, blocks from another copy of the same files. This class changes nothing; {@link SegmentRepairPlan} writes
- * the repaired segments.
+ * neighbouring data, blocks from another copy of the same files. This class changes nothing; {@link SegmentRepairPlan}
+ * writes the repaired segments.
  *
  * <p>A block of the copy is used only if it fits on both sides. It must follow the previous block by height, sequence,
  * previous hash and time. And something after the gap must follow it: the next valid block of the ledger, the header of
@@ -286,7 +286,9 @@ public final class LedgerRepairer {
         return taken;
     }
 
-    /** Takes a block from the copy if the ledger's own one lacks a value that was not erased, and the copy's lacks none. */
+    /**
+     * Takes a block from the copy if the ledger's own one lacks a value that was not erased, and the copy's lacks none.
+     */
     private void refill(SegmentRepairPlan plan, LedgerPoint point, LedgerBlock own, LedgerBlock spare)
             throws IOException {
         canRefill = true;

@@ -189,7 +189,10 @@ public final class LedgerScanner implements Closeable {
         return step;
     }
 
-    /** Reads of single blocks trust the table of a packed file. A forged one could lead them to bytes that this walk never sees. */
+    /**
+     * Reads of single blocks trust the table of a packed file. A forged one could lead them to bytes that this walk
+     * never sees.
+     */
     private CorruptionException wrongTable(Segment segment, FrameIndex.Start named) {
         return new CorruptionException(
                 segment.name(),

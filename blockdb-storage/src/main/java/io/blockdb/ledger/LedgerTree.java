@@ -34,11 +34,11 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The content of the files is never trusted. The root of the whole tree is computed from data in memory. Every path
  * is checked against its root, and every root of a smaller tree is checked for consistency with the whole tree. A
- * failed check means that a file is damaged. The {@link CorruptionException} says where, and {@link #repair} or the next
- * open for writing rebuilds the tree.
+ * failed check means that a file is damaged. The {@link CorruptionException} says where, and {@link #repair} or the
+ * next open for writing rebuilds the tree.
  *
- * <p>With ten million blocks, a path takes some 11 µs and a consistency proof 33 µs. Walking over the header of a block that the files lack
- * takes 0.45 µs.
+ * <p>With ten million blocks, a path takes some 11 µs and a consistency proof 33 µs. Walking over the header of a block
+ * that the files lack takes 0.45 µs.
  *
  * <p>Threading: only the committer appends; all other methods may be called from any thread at the same time.
  */
@@ -429,8 +429,8 @@ public final class LedgerTree implements Closeable {
     }
 
     /**
-     * As {@link #inclusionPath}, for a caller that verifies the path against a signed root itself. If that fails, the caller
-     * must use {@code inclusionPath}, which reports and repairs corruption.
+     * As {@link #inclusionPath}, for a caller that verifies the path against a signed root itself. If that fails, the
+     * caller must use {@code inclusionPath}, which reports and repairs corruption.
      */
     public List<Hash> unverifiedInclusionPath(long height, long size) throws IOException {
         checkUsable();

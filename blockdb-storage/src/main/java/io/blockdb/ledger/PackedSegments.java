@@ -17,11 +17,11 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Packs the sealed segments of a ledger. The caller decides when.
- * A packed file reads as the same bytes as the file that it replaces, so no place in the index changes.
+ * Packs the sealed segments of a ledger. The caller decides when. A packed file reads as the same bytes as the file
+ * that it replaces, so no place in the index changes.
  *
- * <p>The old file goes only after three checks: its blocks match their hashes and digests, they lead to the header of the next
- * segment, and the new file gives the same bytes when both are read from the disk.
+ * <p>The old file goes only after three checks: its blocks match their hashes and digests, they lead to the header of
+ * the next segment, and the new file gives the same bytes when both are read from the disk.
  *
  * <p>Threading: any thread; {@link #pack} only with the segment taken at the {@link #gate}.
  */
@@ -77,8 +77,8 @@ public final class PackedSegments {
     }
 
     /**
-     * Replaces a segment that has a successor by a packed file, or marks it as one that does not shrink. Whatever happens, the caller
-     * must then call {@link SegmentReplacement#removeCopies}, unless {@code undecided} was called.
+     * Replaces a segment that has a successor by a packed file, or marks it as one that does not shrink. Whatever
+     * happens, the caller must then call {@link SegmentReplacement#removeCopies}, unless {@code undecided} was called.
      *
      * @param progress receives the numbers of bytes that were read, before they are written. It may throw to give up
      * @param undecided as for {@link SegmentReplacement#install}
@@ -141,7 +141,10 @@ public final class PackedSegments {
         }
     }
 
-    /** Samples of the large values of a segment, as they are stored. It takes none that has a salt, so nothing in it is ever erased. */
+    /**
+     * Samples of the large values of a segment, as they are stored. It takes none that has a salt, so nothing in it is
+     * ever erased.
+     */
     private byte[] dictionary(long number, long size) throws IOException {
         long first = pool.header(number).firstHeight();
         long blocks = pool.header(number + 1).firstHeight() - first;

@@ -6,8 +6,8 @@ import io.blockdb.proof.MerkleTree;
 import java.util.List;
 
 /**
- * The parts of a block that depend only on its entries: their Merkle tree and the compressed small values. The writer of a large
- * batch computes them outside the commit lock. The committer uses them only if the block {@link #matches}.
+ * The parts of a block that depend only on its entries: their Merkle tree and the compressed small values. The writer
+ * of a large batch computes them outside the commit lock. The committer uses them only if the block {@link #matches}.
  *
  * <p>Threading: the writer creates it, and the committer uses it once.
  */
@@ -35,8 +35,8 @@ public final class PreparedBlock {
     }
 
     /**
-     * Whether a block consists of exactly the prepared entries. Only one entry without a value may follow them: that of the batch's
-     * request id cannot be prepared, because it contains the time of the block.
+     * Whether a block consists of exactly the prepared entries. Only one entry without a value may follow them: that of
+     * the batch's request id cannot be prepared, because it contains the time of the block.
      */
     @SuppressWarnings(
             "ReferenceEquality") // The committer passes on the writer's objects, unless it has changed an entry.

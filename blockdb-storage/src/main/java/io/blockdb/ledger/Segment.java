@@ -20,11 +20,11 @@ import org.slf4j.LoggerFactory;
 /**
  * A segment that is open for reading.
  *
- * <p>Blocks are read with positional reads. Single values, and the heads on the way to a block, are copied from a memory map after some reads, which
- * takes a fifth of the time of a system call. If the map does not contain the whole value or a page is missing, a
- * positional read is used. So it is in a ledger that is larger than the memory ({@link MapPolicy}), in a
- * thin segment, and while the process has too many maps ({@link FileSystem#canMap}). Of a packed segment, only single
- * values are read from the map.
+ * <p>Blocks are read with positional reads. Single values, and the heads on the way to a block, are copied from a
+ * memory map after some reads, which takes a fifth of the time of a system call. If the map does not contain the whole
+ * value or a page is missing, a positional read is used. So it is in a ledger that is larger than the memory
+ * ({@link MapPolicy}), in a thin segment, and while the process has too many maps ({@link FileSystem#canMap}). Of a
+ * packed segment, only single values are read from the map.
  *
  * <p>A segment is shared, and its readers are counted: call {@link #acquire} before use and {@link #close} after it.
  * The pool that opened the segment retires it.
@@ -96,7 +96,10 @@ final class Segment implements Closeable {
         return segment;
     }
 
-    /** Linux takes a read at offset 0 for the start of a scan, and fetches four pages. This asks for the first one alone. */
+    /**
+     * Linux takes a read at offset 0 for the start of a scan, and fetches four pages. This asks for the first one
+     * alone.
+     */
     private static void prefetchHeader(FileSystem fileSystem, Path path) {
         try (MappedFile mapped = fileSystem.map(path)) {
             if (mapped.size() >= SegmentFormat.HEADER_LENGTH) {
@@ -225,7 +228,10 @@ final class Segment implements Closeable {
         }
     }
 
-    /** The map from which to read a value of a packed file, or null. It is renewed once after each replacement of the file. */
+    /**
+     * The map from which to read a value of a packed file, or null. It is renewed once after each replacement of the
+     * file.
+     */
     private @Nullable MappedFile packedMap() {
         MapPolicy deciding = policy;
         if (deciding == null || !deciding.usesMaps()) {
@@ -240,7 +246,10 @@ final class Segment implements Closeable {
         return mapped;
     }
 
-    /** A map that contains these bytes, or null. It may be used until the segment is released. Ask {@link #confirms} after a copy. */
+    /**
+     * A map that contains these bytes, or null. It may be used until the segment is released. Ask {@link #confirms}
+     * after a copy.
+     */
     @Nullable
     MappedFile mapWith(long offset, int length) {
         MapPolicy deciding = policy;
@@ -269,7 +278,10 @@ final class Segment implements Closeable {
         }
     }
 
-    /** Whether bytes that were just copied from a map count. They do not once a thin or packed file has replaced the segment. */
+    /**
+     * Whether bytes that were just copied from a map count. They do not once a thin or packed file has replaced the
+     * segment.
+     */
     boolean confirms(MappedFile mapped) {
         return SegmentFile.isWhole(mapped, header.version());
     }

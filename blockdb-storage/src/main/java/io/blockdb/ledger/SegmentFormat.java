@@ -47,8 +47,8 @@ import java.util.zip.CRC32C;
  * created. So only the last segment can end in a torn write, and every segment with a successor, even an empty file,
  * ends with its seal.
  *
- * <p>History: version 1, BlockDB 0.1. Version 2 may also have short frames ({@link ShortFrameFormat}).
- * Version 3 is a thin file, and version 4 a packed one. {@link io.blockdb.segments.SegmentFile} reads both as the segment that they
+ * <p>History: version 1, BlockDB 0.1. Version 2 may also have short frames ({@link ShortFrameFormat}). Version 3 is a
+ * thin file, and version 4 a packed one. {@link io.blockdb.segments.SegmentFile} reads both as the segment that they
  * were made from.
  */
 final class SegmentFormat {

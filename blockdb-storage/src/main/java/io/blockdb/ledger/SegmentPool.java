@@ -96,7 +96,10 @@ final class SegmentPool implements AutoCloseable {
         last = number;
     }
 
-    /** Takes the last segment of another process. At each new one it closes all files, because a replaced one keeps its space till then. */
+    /**
+     * Takes the last segment of another process. At each new one it closes all files, because a replaced one keeps its
+     * space till then.
+     */
     void follow(long number) throws IOException {
         if (number != last) {
             last = number;
@@ -141,7 +144,10 @@ final class SegmentPool implements AutoCloseable {
         return segment;
     }
 
-    /** Keeps the last segment open for the next {@link #openUncached}, which saves a read from the disk. Closes any other. */
+    /**
+     * Keeps the last segment open for the next {@link #openUncached}, which saves a read from the disk. Closes any
+     * other.
+     */
     void keepUncached(Segment segment) throws IOException {
         // A sealed segment is closed without the lock, because install may hold it and wait for this file.
         if (segment.number() != last || !segment.isDirect()) {
@@ -187,7 +193,10 @@ final class SegmentPool implements AutoCloseable {
         return taken;
     }
 
-    /** Calls {@link SegmentReplacement#install}, and closes the old file: before that if an open file cannot be replaced. */
+    /**
+     * Calls {@link SegmentReplacement#install}, and closes the old file: before that if an open file cannot be
+     * replaced.
+     */
     void install(long number, SegmentReplacement replacement, boolean erasable, Consumer<IOException> undecided)
             throws IOException {
         closeUncached();

@@ -147,8 +147,8 @@ final class SegmentReader {
 
     /**
      * Finds the frame of a height, or the one that contains a sequence number. Starts at the nearest frame in the index
-     * and follows the frame heads. On the way it does not verify the checksums of block headers and short frames, but checks
-     * that each continues the previous one.
+     * and follows the frame heads. On the way it does not verify the checksums of block headers and short frames, but
+     * checks that each continues the previous one.
      *
      * @param height the height to look for, or {@link Long#MAX_VALUE}
      * @param sequence the sequence to look for, or {@link Long#MAX_VALUE}

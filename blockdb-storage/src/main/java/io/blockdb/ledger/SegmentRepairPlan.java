@@ -36,7 +36,10 @@ public final class SegmentRepairPlan {
     private final List<Patch> patches = new ArrayList<>();
     /** Whether the existing file is another segment, so that none of its data is used. */
     private boolean foreign;
-    /** Whether the file is thin or packed, and its layout is damaged. Erasures may then find no place until it is written whole. */
+    /**
+     * Whether the file is thin or packed, and its layout is damaged. Erasures may then find no place until it is
+     * written whole.
+     */
     private boolean damagedLayout;
 
     private SegmentFormat.@Nullable Header header;

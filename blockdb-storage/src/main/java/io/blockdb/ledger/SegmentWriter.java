@@ -26,9 +26,9 @@ import org.slf4j.LoggerFactory;
  * most the number of bytes in the last small syncs, and no zeros are written while syncs are large. Readers treat zeros
  * up to the end of the file as its end, so nothing depends on them.
  *
- * <p>Measured on ext4, write and sync together: a frame of 352 bytes takes 42 µs in a file that grows and 28 µs on zeros, one of 12 KiB
- * 50 and 33 µs. With 1 MiB of zeros instead of 256 KiB it is no faster. A thread that writes the zeros is slower, since a sync waits for
- * all dirty pages of the file.
+ * <p>Measured on ext4, write and sync together: a frame of 352 bytes takes 42 µs in a file that grows and 28 µs on
+ * zeros, one of 12 KiB 50 and 33 µs. With 1 MiB of zeros instead of 256 KiB it is no faster. A thread that writes the
+ * zeros is slower, since a sync waits for all dirty pages of the file.
  *
  * <p>Threading: the committer only, except that {@link #sync} may run at the same time as {@link #append}.
  */

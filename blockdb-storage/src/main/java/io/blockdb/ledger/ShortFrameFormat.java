@@ -14,9 +14,9 @@ import java.nio.ByteOrder;
 import java.util.zip.CRC32C;
 
 /**
- * The short form of a frame, for a block with one small entry. It omits what the header of its segment says, and the two
- * hashes that follow from the entry. Readers expand it to a full frame ({@link FrameFormat}), so nothing outside this
- * package sees the difference.
+ * The short form of a frame, for a block with one small entry. It omits what the header of its segment says, and the
+ * two hashes that follow from the entry. Readers expand it to a full frame ({@link FrameFormat}), so nothing outside
+ * this package sees the difference.
  *
  * <pre>
  *    0  1  0xb0 plus the kind of the entry
@@ -164,7 +164,9 @@ final class ShortFrameFormat {
         return get(bytes, at + NONCE, 6) == (nonce & 0xffff_ffff_ffffL);
     }
 
-    /** Whether the head at {@code at} has the nonce of a segment, and this height and sequence. Verifies no checksum. */
+    /**
+     * Whether the head at {@code at} has the nonce of a segment, and this height and sequence. Verifies no checksum.
+     */
     static boolean continues(byte[] bytes, int at, SegmentFormat.Header segment, long height, long sequence) {
         return hasNonce(bytes, at, segment.nonce())
                 && get(bytes, at + HEIGHT, 3) == height - segment.firstHeight()

@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  * The nodes of the ledger tree at one height, which are stored in one file: a growing array of hashes. The newest ones
  * stay in memory until there are enough for a write.
  *
- * <p>Threading: one thread appends; any thread reads what was appended before, without a lock; {@link #writeThrough} and
- * {@link #sync} from any thread.
+ * <p>Threading: one thread appends; any thread reads what was appended before, without a lock; {@link #writeThrough}
+ * and {@link #sync} from any thread.
  */
 final class TreeLevel implements Closeable {
     private static final int LENGTH = Hash.LENGTH;

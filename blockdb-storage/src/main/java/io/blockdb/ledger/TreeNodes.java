@@ -66,8 +66,8 @@ final class TreeNodes implements Closeable {
     private volatile @Nullable RightEdge rightEdge;
 
     /**
-     * The nodes of one tree size that no full group contains, by {@code index * 64 + height}: at most 30 on each level. Nearly
-     * every inclusion path needs several of them, and consecutive receipts usually have the same size.
+     * The nodes of one tree size that no full group contains, by {@code index * 64 + height}: at most 30 on each level.
+     * Nearly every inclusion path needs several of them, and consecutive receipts usually have the same size.
      */
     private record RightEdge(long size, Map<Long, Hash> nodes) {}
 

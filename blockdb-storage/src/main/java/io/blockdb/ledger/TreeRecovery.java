@@ -165,8 +165,8 @@ final class TreeRecovery {
     }
 
     /**
-     * Uses only the files' first part. Another process has recorded the tree since this one has looked for the end of the
-     * ledger. Returns why it does not match, or null.
+     * Uses only the files' first part. Another process has recorded the tree since this one has looked for the end of
+     * the ledger. Returns why it does not match, or null.
      */
     private @Nullable String cutTo(LedgerPoint head, long recorded, Hash root) throws IOException {
         long blocks = head.blocks();
@@ -183,7 +183,9 @@ final class TreeRecovery {
         appendFrom(from);
     }
 
-    /** Size up to which the tree can grow in memory without a write. Only a read-only open reserves more than needed. */
+    /**
+     * Size up to which the tree can grow in memory without a write. Only a read-only open reserves more than needed.
+     */
     long capacity() {
         return room;
     }

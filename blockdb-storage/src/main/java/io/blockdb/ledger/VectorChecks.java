@@ -7,8 +7,9 @@ import io.blockdb.proof.MerkleTree;
 import java.util.Arrays;
 
 /**
- * The fast path of a block's hash checks. It can only confirm that a block is intact. After {@code false}, the caller checks with the
- * JDK: vectorised hashing may be unavailable, or the block may be small, have erased values, or be corrupt.
+ * The fast path of a block's hash checks. It can only confirm that a block is intact. After {@code false}, the caller
+ * checks with the JDK: vectorised hashing may be unavailable, or the block may be small, have erased values, or be
+ * corrupt.
  */
 final class VectorChecks {
     // The prefixes of RFC 6962, as in MerkleTree.

@@ -17,8 +17,8 @@ import java.util.concurrent.atomic.AtomicLong;
  * the youngest of them gets a {@link DeadlockException}.
  *
  * <p>Thread-safe. There are no threads and no timeouts here: a caller that has waited long enough calls
- * {@link LockWait#cancel}. Futures are completed by the thread that made the last change, after it has left the monitor,
- * in the order in which the requests were granted.
+ * {@link LockWait#cancel}. Futures are completed by the thread that made the last change, after it has left the
+ * monitor, in the order in which the requests were granted.
  */
 public final class LockTable {
     private final int limitOfOwner;
@@ -64,8 +64,8 @@ public final class LockTable {
     }
 
     /**
-     * Requests a lock on a key or on a range, whether the keys exist or not. A request for what the owner has already is
-     * granted at once. An owner may have several requests that wait.
+     * Requests a lock on a key or on a range, whether the keys exist or not. A request for what the owner has already
+     * is granted at once. An owner may have several requests that wait.
      *
      * @throws LockLimitException if there are too many locks
      * @throws IllegalStateException if the owner has released its locks
@@ -154,8 +154,8 @@ public final class LockTable {
     }
 
     /**
-     * Waits until nobody holds a lock on any of the targets, and nobody waits for one who asked earlier. No lock is held
-     * afterwards. This is for writes outside of transactions. They never fail because of a deadlock.
+     * Waits until nobody holds a lock on any of the targets, and nobody waits for one who asked earlier. No lock is
+     * held afterwards. This is for writes outside of transactions. They never fail because of a deadlock.
      *
      * <p>Ask {@link #isIdle} first, which is cheaper.
      */

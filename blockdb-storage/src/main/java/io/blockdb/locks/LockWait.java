@@ -36,9 +36,9 @@ public final class LockWait {
     }
 
     /**
-     * Completed when the lock is granted. It fails with a {@link DeadlockException} if this transaction has to give way,
-     * and with a {@link CancellationException} after {@link #cancel} and {@link LockTable#releaseAll}. Completing or
-     * cancelling the future itself does not withdraw the request.
+     * Completed when the lock is granted. It fails with a {@link DeadlockException} if this transaction has to give
+     * way, and with a {@link CancellationException} after {@link #cancel} and {@link LockTable#releaseAll}. Completing
+     * or cancelling the future itself does not withdraw the request.
      */
     public CompletableFuture<Void> future() {
         return isImmediate() ? CompletableFuture.completedFuture(null) : future;

@@ -13,11 +13,11 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * Knows roughly where in the ledger the entries are that expire at a time. An expiry writes nothing, so a list of changes
- * would otherwise have to read the whole table.
+ * Knows roughly where in the ledger the entries are that expire at a time. An expiry writes nothing, so a list of
+ * changes would otherwise have to read the whole table.
  *
- * <p>The times of a table are grouped into at most {@value #BUCKETS_MAX} buckets, by dropping their lowest bits. Each bucket has
- * one span of sequences that contains all its entries.
+ * <p>The times of a table are grouped into at most {@value #BUCKETS_MAX} buckets, by dropping their lowest bits. Each
+ * bucket has one span of sequences that contains all its entries.
  *
  * <p>Threading: any thread.
  */

@@ -75,8 +75,8 @@ public final class Manifest {
      * Replaces the manifest. When this returns, the new one is durable. If it throws, either of the two may be found
      * later, and files that only one of them names must not be deleted.
      *
-     * <p>Before the call, the named SSTables, their directory entries, and the ledger up to {@link IndexVersion#reached}
-     * must be synced. After it, files that are no longer named can be deleted.
+     * <p>Before the call, the named SSTables, their directory entries, and the ledger up to
+     * {@link IndexVersion#reached} must be synced. After it, files that are no longer named can be deleted.
      */
     public static void write(FileSystem fileSystem, Path indexDirectory, IndexVersion version) throws IOException {
         ByteWriter bytes = ManifestFormat.encode(version);

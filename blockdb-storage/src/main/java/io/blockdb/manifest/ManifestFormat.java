@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * The bytes of {@code index/MANIFEST}: one {@link IndexVersion}. Like the SSTables, it is derived from the ledger: if it is
- * missing or damaged, the index is rebuilt.
+ * The bytes of {@code index/MANIFEST}: one {@link IndexVersion}. Like the SSTables, it is derived from the ledger: if
+ * it is missing or damaged, the index is rebuilt.
  *
  * <p>All integers are big-endian. The first 24 bytes have this form in all versions, so that an older reader can
  * distinguish a newer version from damage:
@@ -26,8 +26,8 @@ import java.util.zip.CRC32C;
  *   +--------+--------+-------+-----------------+--------+
  * </pre>
  *
- * The file number is the number of the {@link IndexVersion}, which increases with each edit. The rest follows from byte 24
- * without gaps:
+ * <p>The file number is the number of the {@link IndexVersion}, which increases with each edit. The rest follows from
+ * byte 24 without gaps:
  *
  * <pre>
  *    24                 32                      40          44                  44 + 16 r  44 + 120 r
@@ -44,14 +44,14 @@ import java.util.zip.CRC32C;
  *   key: its length in 4 bytes, at most 64,256, then its bytes
  * </pre>
  *
- * {@code reached}, present if r = 1, is the output of {@link LedgerPoint#encode}. The ledger id detects the index of
+ * <p>{@code reached}, present if r = 1, is the output of {@link LedgerPoint#encode}. The ledger id detects the index of
  * another ledger. SSTables are listed by level, level 0 newest first and the others by key, but readers do not rely on
  * the order. The last CRC32C covers the file number again (8 bytes, as in the header) and everything from byte 24 up to
  * itself, so a body with the wrong header is detected.
  *
  * <p>Version 2 has the expiries ({@link ExpiryIndex}) before the last CRC32C, in variable-length numbers: the number of
- * tables; for each table the length of its name, the name, the dropped bits and the number of buckets; for each bucket its
- * time, its first sequence and its length. A manifest without them is written as version 1.
+ * tables; for each table the length of its name, the name, the dropped bits and the number of buckets; for each bucket
+ * its time, its first sequence and its length. A manifest without them is written as version 1.
  *
  * <p>Torn writes: they cannot occur, because a new manifest is written to a temporary file and synced before it
  * replaces the old one.

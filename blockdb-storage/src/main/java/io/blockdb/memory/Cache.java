@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
  * after evicting others ({@link ClockQueue}). Any entry may therefore be gone at the next call.
  *
  * <p>Large entries are the most expensive to read again, so there are two exceptions. A cache may exceed its own limit
- * in bytes while it has at most {@value #ENTRIES_MIN} entries. And a value that is larger than a quarter of the pool is charged
- * only that quarter, and is softly referenced: the garbage collector frees it if the heap is short.
+ * in bytes while it has at most {@value #ENTRIES_MIN} entries. And a value that is larger than a quarter of the pool is
+ * charged only that quarter, and is softly referenced: the garbage collector frees it if the heap is short.
  *
  * <p>Threading: any thread. Reads take no lock.
  *

@@ -47,8 +47,8 @@ final class EntryList {
     private final AtomicInteger last = new AtomicInteger(NONE);
 
     /**
-     * The first of the entries at the end that the hash table lacks, or {@link #NONE}. Keys that come in their order gather
-     * there, so that the writer does not wait for a cache miss for each of them.
+     * The first of the entries at the end that the hash table lacks, or {@link #NONE}. Keys that come in their order
+     * gather there, so that the writer does not wait for a cache miss for each of them.
      */
     private final AtomicInteger tail = new AtomicInteger(NONE);
 
@@ -153,7 +153,9 @@ final class EntryList {
         return new EntryPrefetcher(this, levels);
     }
 
-    /** Reads the first and the last word of a node. The caller must keep the result, or the compiler drops the reads. */
+    /**
+     * Reads the first and the last word of a node. The caller must keep the result, or the compiler drops the reads.
+     */
     long touch(int node) {
         long[] slab = arena.slabOf(node);
         int at = Arena.indexOf(node);

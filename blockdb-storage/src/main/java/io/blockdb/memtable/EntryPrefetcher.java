@@ -1,9 +1,9 @@
 package io.blockdb.memtable;
 
 /**
- * Brings the entries of a table into the processor's cache, just before a cursor reads them from the first to the last. The
- * entries lie in the order of their writing. So the cursor alone would wait for each entry, and then for its value. The
- * skiplist names many entries at once, and their cache misses overlap.
+ * Brings the entries of a table into the processor's cache, just before a cursor reads them from the first to the last.
+ * The entries lie in the order of their writing. So the cursor alone would wait for each entry, and then for its value.
+ * The skiplist names many entries at once, and their cache misses overlap.
  *
  * <p>Threading: one thread, after the last insert. It changes nothing that the cursor returns.
  */

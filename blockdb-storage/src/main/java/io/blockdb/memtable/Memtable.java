@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  * The newest entries of the index, in memory, sorted by table, key (unsigned bytes) and descending sequence. A memtable
  * only grows. {@link #memoryBytes} shows when to start a new one, and the garbage collector frees it.
  *
- * <p>There is one {@link EntryList} for each table. So nodes do not repeat the table's name, and the first bytes of a key are
- * enough to distinguish most keys. Index values are opaque.
+ * <p>There is one {@link EntryList} for each table. So nodes do not repeat the table's name, and the first bytes of a
+ * key are enough to distinguish most keys. Index values are opaque.
  *
  * <p>Threading: {@link #insert} from one thread at a time (a change of thread needs a happens-before); all other
  * methods from any thread, without locks. A reader sees every entry whose insert happens-before the read.
@@ -103,7 +103,9 @@ public final class Memtable {
         }
     }
 
-    /** Marks those of some keys that have an entry, faster than a {@link #get} for each. Only the writer may call this. */
+    /**
+     * Marks those of some keys that have an entry, faster than a {@link #get} for each. Only the writer may call this.
+     */
     public void markPresent(TableName table, byte[][] keys, boolean[] present) {
         EntryList list = lists.get(table);
         if (list != null) {

@@ -7,8 +7,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A skiplist that finds the place of a key in an {@link EntryList}. Its nodes hold many entries, as in the B-skiplist of
- * Luo and others (arXiv 2507.21492).
+ * A skiplist that finds the place of a key in an {@link EntryList}. Its nodes hold many entries, as in the B-skiplist
+ * of Luo and others (arXiv 2507.21492).
  *
  * <p>Each level is a linked list of nodes. Level 0 has all entries, and chance decides how many further levels have an
  * entry. On each of them but the highest, the entry begins a node, to which the level above points. A node that is full
@@ -23,9 +23,9 @@ import org.jspecify.annotations.Nullable;
  *   2 ..  four bytes of a key after the prefix | on level 0 the entry, above it the number of the node below
  * </pre>
  *
- * <p>Threading: one writer; any number of readers, which never wait. The writer shifts the words of a node in place, and
- * replaces the array of a node that grows or splits. So a reader may overlook some entries, but it only ever steps to one
- * that is before its key. It follows the {@link EntryList} from there.
+ * <p>Threading: one writer; any number of readers, which never wait. The writer shifts the words of a node in place,
+ * and replaces the array of a node that grows or splits. So a reader may overlook some entries, but it only ever steps
+ * to one that is before its key. It follows the {@link EntryList} from there.
  */
 final class SkipList {
     private static final VarHandle WORDS = MethodHandles.arrayElementVarHandle(long[].class);
@@ -114,7 +114,10 @@ final class SkipList {
 
     // ---- Searching
 
-    /** An entry before (key, sequence), or {@link EntryList#NONE}. It is the last such entry unless the writer is at work. */
+    /**
+     * An entry before (key, sequence), or {@link EntryList#NONE}. It is the last such entry unless the writer is at
+     * work.
+     */
     int shortlyBefore(byte[] key, int length, long sequence) {
         long[] node = node(nodeOf(0, key, 0, length, sequence));
         // If the word has changed meanwhile, a smaller one has taken its place.
@@ -202,11 +205,12 @@ final class SkipList {
     // ---- Writing
 
     /**
-     * Finds the nodes of the keys that are inserted next, and brings them into the processor's cache. A single search waits for
-     * one cache miss after the other. Here each step is taken for all keys before the next one, so their misses overlap.
+     * Finds the nodes of the keys that are inserted next, and brings them into the processor's cache. A single search
+     * waits for one cache miss after the other. Here each step is taken for all keys before the next one, so their
+     * misses overlap.
      *
-     * @param keys {@link #insert} recognizes these arrays, so they must not change before that. Each entry must be newer than
-     *     the others of its key
+     * @param keys {@link #insert} recognizes these arrays, so they must not change before that. Each entry must be
+     *     newer than the others of its key
      * @return a number that depends on all reads. The caller must keep it, or the compiler drops them
      */
     long prefetch(byte[][] keys) {
@@ -241,8 +245,8 @@ final class SkipList {
     }
 
     /**
-     * As {@link #lastBefore}, for the newest entry of a key. The processor cannot guess the turns of a search, so this one has no
-     * branches. That is faster only if the node is in the cache.
+     * As {@link #lastBefore}, for the newest entry of a key. The processor cannot guess the turns of a search, so this
+     * one has no branches. That is faster only if the node is in the cache.
      */
     private int lastBeforeKey(long[] node, int level, byte[] key) {
         int sought = abbreviate(key, 0, key.length, high(node[0]));
@@ -376,7 +380,9 @@ final class SkipList {
         return added;
     }
 
-    /** A node for the entries between two bounds. It has the words {@code [from, to)} of another one from an index on. */
+    /**
+     * A node for the entries between two bounds. It has the words {@code [from, to)} of another one from an index on.
+     */
     private long[] part(long[] node, int level, int from, int to, int at, int low, int high) {
         int prefix = low == EntryList.NONE || high == EntryList.NONE ? 0 : list.sharedBytes(low, high);
         long[] part = new long[room(at + to - from)];

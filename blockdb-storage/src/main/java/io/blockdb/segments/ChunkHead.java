@@ -13,8 +13,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The first part of a chunk, which says where its columns and slots are. A chunk stands for a range of the segment. The frames of
- * values in that range are in the slots. All its other bytes, the <i>bodies</i>, follow from the columns.
+ * The first part of a chunk, which says where its columns and slots are. A chunk stands for a range of the segment. The
+ * frames of values in that range are in the slots. All its other bytes, the <i>bodies</i>, follow from the columns.
  *
  * @param length of the range
  * @param blocks how many blocks begin in the range
@@ -24,7 +24,10 @@ import org.jspecify.annotations.Nullable;
  */
 @SuppressWarnings("ByteBufferBackingArray") // Each buffer wraps a whole array.
 record ChunkHead(int length, int blocks, int entries, int bodiesCrc, List<Column> columns, List<ValueSlot> slots) {
-    /** Limits the bodies of a chunk, its columns together, and the small values of a block. So it limits a reader's memory. */
+    /**
+     * Limits the bodies of a chunk, its columns together, and the small values of a block. So it limits a reader's
+     * memory.
+     */
     static final int BODIES_LENGTH_MAX = 4 << 20;
 
     /** The longest value fits, with those before it. */
@@ -117,7 +120,8 @@ record ChunkHead(int length, int blocks, int entries, int bodiesCrc, List<Column
     }
 
     /**
-     * Finds one slot, and parses the head only that far. The {@code at} of the result counts from the start of the head.
+     * Finds one slot, and parses the head only that far. The {@code at} of the result counts from the start of the
+     * head.
      *
      * @param wanted the offset of the value's frame in the segment
      * @return null if no slot begins there

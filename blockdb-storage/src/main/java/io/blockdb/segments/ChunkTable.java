@@ -7,8 +7,8 @@ import io.blockdb.io.ReadableFile;
 import java.io.IOException;
 
 /**
- * Finds the chunks of a packed file by offset, height or sequence. The stored table repeats what the heads of the chunks say. So if
- * it is damaged or cut off, it is made again from them.
+ * Finds the chunks of a packed file by offset, height or sequence. The stored table repeats what the heads of the
+ * chunks say. So if it is damaged or cut off, it is made again from them.
  *
  * <p>Threading: immutable.
  */

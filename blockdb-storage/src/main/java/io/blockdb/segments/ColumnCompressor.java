@@ -4,9 +4,9 @@ import io.blockdb.base.ByteWriter;
 import java.util.zip.Deflater;
 
 /**
- * Compresses the columns of one packed file. Most of Deflate's time goes into the search for repeated strings, which gains little in
- * random keys or in values that LZ4 has already compressed. So a column gets Huffman coding alone while samples show that this is
- * about as small. Both results are ordinary Deflate streams.
+ * Compresses the columns of one packed file. Most of Deflate's time goes into the search for repeated strings, which
+ * gains little in random keys or in values that LZ4 has already compressed. So a column gets Huffman coding alone while
+ * samples show that this is about as small. Both results are ordinary Deflate streams.
  *
  * <p>Threading: one thread.
  */
@@ -46,7 +46,10 @@ final class ColumnCompressor implements AutoCloseable {
         }
     }
 
-    /** All tables share the columns, so a chunk can be unlike the sample. LZ4 finds that out in a fraction of Deflate's time. */
+    /**
+     * All tables share the columns, so a chunk can be unlike the sample. LZ4 finds that out in a fraction of Deflate's
+     * time.
+     */
     private static boolean hasRepeats(ByteWriter content) {
         return Lz4.compress(content.array(), 0, content.size(), new byte[Lz4.bound(content.size())], 0) > 0;
     }

@@ -18,8 +18,8 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the frames of a chunk's blocks from the columns of {@link ColumnWriter}, without the frames of values. It trusts no number in
- * them: whatever they hold, it ends with bytes or a {@link CorruptionException}, in bounded memory.
+ * Makes the frames of a chunk's blocks from the columns of {@link ColumnWriter}, without the frames of values. It
+ * trusts no number in them: whatever they hold, it ends with bytes or a {@link CorruptionException}, in bounded memory.
  *
  * <p>Threading: one thread, for one call.
  */
@@ -82,7 +82,9 @@ final class ColumnReader {
         this.previousHash = readHash();
     }
 
-    /** The outline of the first block, or null if its root is not stored. A short frame has none that verify would see. */
+    /**
+     * The outline of the first block, or null if its root is not stored. A short frame has none that verify would see.
+     */
     @Nullable
     BlockOutline outline() throws CorruptionException {
         readFields();
@@ -253,7 +255,10 @@ final class ColumnReader {
         pad(out.position(end));
     }
 
-    /** Writes the short frame over the full one. Each byte moves towards the start, so none is overwritten before it is read. */
+    /**
+     * Writes the short frame over the full one. Each byte moves towards the start, so none is overwritten before it is
+     * read.
+     */
     private void shorten(ByteBuffer out, int start, int leaf, int leafLength, int valueLength) {
         out.position(start).put((byte) (Frames.SHORT_MARKER + out.get(leaf + Frames.LEAF_KIND)));
         putLow(out, 1, out.getChar(leaf + Frames.LEAF_AUTHOR_LENGTH));

@@ -8,8 +8,8 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * Splits the blocks of one chunk into columns, and leaves out every hash, checksum and length that {@link ColumnReader} can compute.
- * Small values stay as the commit has stored them, because LZ4 need not give the same bytes twice.
+ * Splits the blocks of one chunk into columns, and leaves out every hash, checksum and length that {@link ColumnReader}
+ * can compute. Small values stay as the commit has stored them, because LZ4 need not give the same bytes twice.
  *
  * <p>Threading: one thread.
  */

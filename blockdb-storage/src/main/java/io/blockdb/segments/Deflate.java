@@ -14,7 +14,10 @@ final class Deflate {
 
     private Deflate() {}
 
-    /** Appends the stream, or the bytes themselves if it would save less than a sixteenth. Returns whether it is the stream. */
+    /**
+     * Appends the stream, or the bytes themselves if it would save less than a sixteenth. Returns whether it is the
+     * stream.
+     */
     static boolean compress(Deflater deflater, byte[] dictionary, byte[] source, int at, int length, ByteWriter out) {
         int start = out.size();
         deflater.reset();
@@ -35,7 +38,9 @@ final class Deflate {
         return false;
     }
 
-    /** Fills {@code target} from {@code at} on. Returns the number of bytes, or -1 if the stream is invalid or too long. */
+    /**
+     * Fills {@code target} from {@code at} on. Returns the number of bytes, or -1 if the stream is invalid or too long.
+     */
     static int expand(Inflater inflater, byte[] dictionary, ByteBuffer stream, byte[] target, int at) {
         inflater.reset();
         if (dictionary.length > 0) {

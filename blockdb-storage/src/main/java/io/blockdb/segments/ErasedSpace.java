@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * How many bytes of erased values each segment still stores, at most. The file {@code ledger/ERASED} keeps this hint:
- * magic, CRC32C of the rest, and pairs of segment and bytes. If it is missing or damaged, all segments are measured again.
+ * magic, CRC32C of the rest, and pairs of segment and bytes. If it is missing or damaged, all segments are measured
+ * again.
  *
  * <p>Threading: any thread.
  */

@@ -5,8 +5,9 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * The offsets of some frames of a segment, about one for every {@value #INTERVAL} bytes. The index is filled as blocks are
- * appended or read, in any order. It takes about 1/3000 of the size of the segment. {@link FrameIndexFile} stores it.
+ * The offsets of some frames of a segment, about one for every {@value #INTERVAL} bytes. The index is filled as blocks
+ * are appended or read, in any order. It takes about 1/3000 of the size of the segment. {@link FrameIndexFile} stores
+ * it.
  *
  * <p>Threading: any thread; readers take no lock.
  */
@@ -20,7 +21,9 @@ public final class FrameIndex {
     /** Replaced as a whole, never modified. */
     private volatile Frames frames;
 
-    /** A frame from which a search can start: the height and first sequence of its block, and its offset in the segment. */
+    /**
+     * A frame from which a search can start: the height and first sequence of its block, and its offset in the segment.
+     */
     public record Start(long height, long sequence, long offset) {
         /** Whether a segment can have this frame before another one. */
         boolean isBefore(Start other) {

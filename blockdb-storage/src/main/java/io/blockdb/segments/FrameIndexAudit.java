@@ -10,8 +10,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares the stored frame indexes with the frames that a reader of the ledger finds. Every frame in a file must exist. A
- * file may lack any frame, and may be missing. Each file is reported once, with its first wrong place.
+ * Compares the stored frame indexes with the frames that a reader of the ledger finds. Every frame in a file must
+ * exist. A file may lack any frame, and may be missing. Each file is reported once, with its first wrong place.
  *
  * <p>Threading: one thread at a time.
  */

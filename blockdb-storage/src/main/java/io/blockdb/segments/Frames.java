@@ -6,8 +6,8 @@ import io.blockdb.proof.BlockHeader;
 import java.util.zip.CRC32C;
 
 /**
- * The places of fields in the frames that a packed file can stand for. The package {@code ledger} defines the frames. These
- * numbers belong to the packed format, so they stay as they are when a later release writes other frames.
+ * The places of fields in the frames that a packed file can stand for. The package {@code ledger} defines the frames.
+ * These numbers belong to the packed format, so they stay as they are when a later release writes other frames.
  */
 final class Frames {
     static final int SEGMENT_HEADER_LENGTH = 96;

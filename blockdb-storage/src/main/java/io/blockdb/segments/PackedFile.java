@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reads a packed file as the segment that it was made from, byte for byte. docs/internals/formats.md defines the file.
  *
- * <p>A damaged slot makes one value unknown, a damaged column the bodies of its chunk, and a damaged head the whole chunk. Damage
- * of one header or of the table costs nothing, and {@link #checkSpareParts} finds it.
+ * <p>A damaged slot makes one value unknown, a damaged column the bodies of its chunk, and a damaged head the whole
+ * chunk. Damage of one header or of the table costs nothing, and {@link #checkSpareParts} finds it.
  *
  * <p>Threading: as the file that it reads.
  */
@@ -200,8 +200,8 @@ final class PackedFile implements SegmentLayout {
     }
 
     /**
-     * The frame of one value. It reads only the head of the chunk and the slot, verifies both checksums on heap copies, and caches
-     * nothing.
+     * The frame of one value. It reads only the head of the chunk and the slot, verifies both checksums on heap copies,
+     * and caches nothing.
      *
      * @param source the bytes of this file
      * @return null if anything is wrong, which {@link #read} then diagnoses
@@ -431,8 +431,8 @@ final class PackedFile implements SegmentLayout {
     }
 
     /**
-     * Copies the file without the slots that are erased, and returns the new length. It compresses nothing again. A damaged or half
-     * erased slot stays as it is, with its wrong checksum.
+     * Copies the file without the slots that are erased, and returns the new length. It compresses nothing again. A
+     * damaged or half erased slot stays as it is, with its wrong checksum.
      */
     long writeCompact(String name, @Nullable WritableFile out, LongConsumer progress) throws IOException {
         checkSpareParts(name);

@@ -11,8 +11,9 @@ import java.util.zip.CRC32C;
 import java.util.zip.Deflater;
 
 /**
- * Writes a packed file from the checked blocks of a sealed segment, and decides where its chunks end. Small blocks share a chunk. A
- * large block has one for its body, and others for its values, so that the read of a value needs only a short head.
+ * Writes a packed file from the checked blocks of a sealed segment, and decides where its chunks end. Small blocks
+ * share a chunk. A large block has one for its body, and others for its values, so that the read of a value needs only
+ * a short head.
  *
  * <p>Threading: one thread.
  */
@@ -40,7 +41,10 @@ public final class PackedFileWriter implements AutoCloseable {
         int saved;
     }
 
-    /** @param dictionary typical bytes of the values that have their own frames and no salt. Nothing in it may be erasable */
+    /**
+     * @param dictionary typical bytes of the values that have their own frames and no salt. Nothing in it may be
+     *     erasable
+     */
     public PackedFileWriter(WritableFile out, byte[] segmentHeader, byte[] dictionary) {
         this.file = new ChunkWriter(
                 out,

@@ -9,11 +9,11 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What every read of a packed file needs. The file has it at its start and again at its end, so that no single damage costs
- * the whole segment. The <i>preface</i> is the header of the segment and the dictionary.
+ * What every read of a packed file needs. The file has it at its start and again at its end, so that no single damage
+ * costs the whole segment. The <i>preface</i> is the header of the segment and the dictionary.
  *
- * <p>The length of a packed file is odd, and that of a sealed or thin one is even. So a value at the end of such a file is never
- * taken for the second copy.
+ * <p>The length of a packed file is odd, and that of a sealed or thin one is even. So a value at the end of such a file
+ * is never taken for the second copy.
  */
 final class PackedHeader {
     static final int LENGTH = 96;

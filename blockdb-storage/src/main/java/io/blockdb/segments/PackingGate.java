@@ -8,8 +8,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps packing apart from the other work that changes a sealed segment: erasing and thinning. Packing takes long and can wait, so it
- * gives up its segment when one of them comes. Their work on other segments does not wait.
+ * Keeps packing apart from the other work that changes a sealed segment: erasing and thinning. Packing takes long and
+ * can wait, so it gives up its segment when one of them comes. Their work on other segments does not wait.
  *
  * <p>Threading: any thread; one at a time packs.
  */
@@ -88,7 +88,10 @@ public final class PackingGate {
         notifyAll();
     }
 
-    /** Admits nobody any more, because a crash could leave the old or the new file of a segment. Both must stay as they are. */
+    /**
+     * Admits nobody any more, because a crash could leave the old or the new file of a segment. Both must stay as they
+     * are.
+     */
     public synchronized void shut(IOException cause) {
         undecided = cause;
     }

@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The bytes of a segment, whether its file is whole, thin or packed.
  *
- * <p>This or another process may replace the file by a shorter one, and may then overwrite the old file with zeros, the header
- * first. So a read counts only if the header is still there after it. Otherwise it is repeated in the new file.
+ * <p>This or another process may replace the file by a shorter one, and may then overwrite the old file with zeros, the
+ * header first. So a read counts only if the header is still there after it. Otherwise it is repeated in the new file.
  *
  * <p>Threading: any thread, but one at a time if reads bypass the cache.
  */
@@ -157,7 +157,8 @@ public final class SegmentFile implements UncachedFile {
     }
 
     /**
-     * Reads {@code least} bytes, or fewer if the segment ends before. Goes on up to {@code most} as long as nothing more must be unpacked.
+     * Reads {@code least} bytes, or fewer if the segment ends before. Goes on up to {@code most} as long as nothing
+     * more must be unpacked.
      *
      * @param stillWhole asked after the read. If it has seen the header in a map, that saves a second system call
      */
@@ -176,8 +177,8 @@ public final class SegmentFile implements UncachedFile {
     }
 
     /**
-     * Copies the segment without the space of its erased values, and returns the length of the copy. A packed file stays packed, and any
-     * other becomes thin. Does not sync.
+     * Copies the segment without the space of its erased values, and returns the length of the copy. A packed file
+     * stays packed, and any other becomes thin. Does not sync.
      *
      * @param out null to only measure
      * @param size how much of the segment to copy. A packed file is copied to its end
@@ -195,8 +196,8 @@ public final class SegmentFile implements UncachedFile {
     }
 
     /**
-     * Unpacks the bodies of some blocks from an offset on, on all cores, for a caller that will read them in order. Only that read
-     * reports damage. The chunks of this file that were unpacked before leave the cache.
+     * Unpacks the bodies of some blocks from an offset on, on all cores, for a caller that will read them in order.
+     * Only that read reports damage. The chunks of this file that were unpacked before leave the cache.
      *
      * @return the offset at which to call this again
      */
@@ -205,14 +206,17 @@ public final class SegmentFile implements UncachedFile {
         return end == null ? Long.MAX_VALUE : end;
     }
 
-    /** The length of the packed file, or -1 if the segment is not packed. Each replacement of a file is shorter than that file. */
+    /**
+     * The length of the packed file, or -1 if the segment is not packed. Each replacement of a file is shorter than
+     * that file.
+     */
     public long packedSize() {
         return current.layout instanceof PackedFile packed ? packed.fileSize() : -1;
     }
 
     /**
-     * The frame of one value of a packed file. Returns null if the file is not packed or the value is unreadable; use {@link
-     * #readAtLeast} then.
+     * The frame of one value of a packed file. Returns null if the file is not packed or the value is unreadable; use
+     * {@link #readAtLeast} then.
      *
      * @param map null to use system calls. A map of an earlier or later file of this segment is ignored
      */
@@ -241,7 +245,10 @@ public final class SegmentFile implements UncachedFile {
         }
     }
 
-    /** The header and the authors of the block with a sequence; null unless a packed file has them apart from the entries. */
+    /**
+     * The header and the authors of the block with a sequence; null unless a packed file has them apart from the
+     * entries.
+     */
     public @Nullable BlockOutline outline(long sequence) throws IOException {
         return ifPacked(file -> file.outline(sequence));
     }

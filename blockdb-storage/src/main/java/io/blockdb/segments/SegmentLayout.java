@@ -3,7 +3,9 @@ package io.blockdb.segments;
 import io.blockdb.io.WritableFile;
 import java.io.IOException;
 
-/** How a thin or packed file stores the bytes of its segment. Offsets count in the segment, and positions in the file. */
+/**
+ * How a thin or packed file stores the bytes of its segment. Offsets count in the segment, and positions in the file.
+ */
 interface SegmentLayout {
     /** What damage has made unknown reads as this byte, so the checksums of the segment find it. */
     byte UNKNOWN = (byte) 0xff;

@@ -13,8 +13,8 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
 /**
- * Replaces the file of a sealed segment by a thin or packed one: {@link #prepare}, {@link #install}, {@link #removeCopies}. After a
- * crash the segment has one of the two files, and {@link #removeCopies} finds the other.
+ * Replaces the file of a sealed segment by a thin or packed one: {@link #prepare}, {@link #install},
+ * {@link #removeCopies}. After a crash the segment has one of the two files, and {@link #removeCopies} finds the other.
  *
  * <p>Threading: one thread. No value of the segment may be overwritten meanwhile.
  */
@@ -38,14 +38,18 @@ public final class SegmentReplacement {
     }
 
     /**
-     * Whether the segment is a symbolic link, and so must not be replaced. Copies of the directory may link to the same file, and nothing
-     * counts them. Overwriting that file would destroy them, and leaving it behind would hide its values from erasures.
+     * Whether the segment is a symbolic link, and so must not be replaced. Copies of the directory may link to the same
+     * file, and nothing counts them. Overwriting that file would destroy them, and leaving it behind would hide its
+     * values from erasures.
      */
     public boolean isSymbolicLink() throws IOException {
         return fileSystem.linkTarget(segment) != null;
     }
 
-    /** Gives a new file the owner and rights of the segment. Otherwise the server could not erase in a file that root has written. */
+    /**
+     * Gives a new file the owner and rights of the segment. Otherwise the server could not erase in a file that root
+     * has written.
+     */
     public static void keepAccess(FileSystem fileSystem, Path segment, Path fresh) throws IOException {
         try {
             fileSystem.copyAccess(segment, fresh);
@@ -124,8 +128,8 @@ public final class SegmentReplacement {
     /**
      * Gives the new file the name of the segment. Without hard links, the old file must be overwritten at once.
      *
-     * @param erasable whether the segment has a value with a salt. If not, the old file only loses its name, and is never written to.
-     *     A backup may share it by a hard link, and not every system tells that
+     * @param erasable whether the segment has a value with a salt. If not, the old file only loses its name, and is
+     *     never written to. A backup may share it by a hard link, and not every system tells that
      * @param undecided is called if the sync of the new name fails. Nobody knows then which file a crash would leave
      */
     public void install(boolean erasable, Consumer<IOException> undecided) throws IOException {
@@ -154,7 +158,9 @@ public final class SegmentReplacement {
         }
     }
 
-    /** Overwrites and deletes the old or the unfinished file. No later erasure could reach its values in free blocks. */
+    /**
+     * Overwrites and deletes the old or the unfinished file. No later erasure could reach its values in free blocks.
+     */
     public void removeCopies() throws IOException {
         for (Path copy : List.of(old, fresh)) {
             if (fileSystem.exists(copy)) {

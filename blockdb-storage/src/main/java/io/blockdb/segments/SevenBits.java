@@ -5,7 +5,10 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 
-/** ASCII text without the highest bit of each byte. The bits follow each other from the highest on, and zeros fill the last byte. */
+/**
+ * ASCII text without the highest bit of each byte. The bits follow each other from the highest on, and zeros fill the
+ * last byte.
+ */
 final class SevenBits {
     private static final int BITS = 7;
     private static final VarHandle LONG = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);

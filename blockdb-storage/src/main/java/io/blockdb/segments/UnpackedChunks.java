@@ -8,8 +8,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bodies of the chunks that were read last. They have no byte of a slot, so an erasure need not look here. The newest one stays
- * whatever its size, because a reader asks for a frame in several pieces.
+ * The bodies of the chunks that were read last. They have no byte of a slot, so an erasure need not look here. The
+ * newest one stays whatever its size, because a reader asks for a frame in several pieces.
  *
  * <p>Threading: any thread.
  */
@@ -31,7 +31,9 @@ final class UnpackedChunks {
         this.bytesMax = bytesMax;
     }
 
-    /** How much one reader may unpack before it needs it. Several such readers then do not displace each other's chunks. */
+    /**
+     * How much one reader may unpack before it needs it. Several such readers then do not displace each other's chunks.
+     */
     long bytesAhead() {
         return bytesMax / 8;
     }

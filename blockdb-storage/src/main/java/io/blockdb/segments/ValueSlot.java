@@ -10,8 +10,8 @@ import java.util.zip.Inflater;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The place in a packed file of a value that has its own frame. The slot has the checksum, the salt and the value, and no other
- * byte of the file depends on them. So an erasure overwrites only the slot.
+ * The place in a packed file of a value that has its own frame. The slot has the checksum, the salt and the value, and
+ * no other byte of the file depends on them. So an erasure overwrites only the slot.
  *
  * @param offset of the value's frame in the segment
  * @param length of that frame
@@ -28,7 +28,10 @@ record ValueSlot(long offset, int length, int rawLength, boolean salted, int at,
     private static final byte DEFLATED = 3;
     private static final byte SEVEN_BITS = 4;
 
-    /** Without a dictionary, Deflate saves little more than an eighth of a text this short, and its tables take long to build. */
+    /**
+     * Without a dictionary, Deflate saves little more than an eighth of a text this short, and its tables take long to
+     * build.
+     */
     private static final int SHORT_TEXT_MAX = 255;
 
     private static final int STATE = 4;

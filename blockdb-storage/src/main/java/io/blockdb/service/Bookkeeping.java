@@ -20,13 +20,15 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Recognises what a follower or a relay writes only to keep its own place, so that lists for people can leave it out. Such an
- * entry meets two conditions:
+ * Recognises what a follower or a relay writes only to keep its own place, so that lists for people can leave it out.
+ * Such an entry meets two conditions:
  *
  * <ul>
- *   <li>Its value ends with a <i>tag</i>: a checksum of the key, the replaced value and the new one. The writer tags nothing that
- *       people must see. A value that is edited, copied or put back has a wrong tag, also without authentication.
- *   <li>Its principal is the first that wrote the key {@value #SOURCE_KEY}. Anybody can compute a tag, but not choose a principal.
+ *   <li>Its value ends with a <i>tag</i>: a checksum of the key, the replaced value and the new one. The writer tags
+ *       nothing that people must see. A value that is edited, copied or put back has a wrong tag, also without
+ *       authentication.
+ *   <li>Its principal is the first that wrote the key {@value #SOURCE_KEY}. Anybody can compute a tag, but not choose a
+ *       principal.
  * </ul>
  *
  * <p>Threading: one thread at a time.

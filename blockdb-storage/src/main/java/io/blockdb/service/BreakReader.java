@@ -64,8 +64,9 @@ public final class BreakReader {
         List<StoreSnapshot> read(ReadPoint at) throws IOException;
 
         /**
-         * As {@link #read}, but early enough that each transaction committed by then has its entries of a table in the blocks up to {@code at}.
-         * A shard writes its part of a transaction after the commit, so a source's watermark can precede the entries that it covers.
+         * As {@link #read}, but early enough that each transaction committed by then has its entries of a table in the
+         * blocks up to {@code at}. A shard writes its part of a transaction after the commit, so a source's watermark
+         * can precede the entries that it covers.
          */
         default List<StoreSnapshot> readWritten(TableName table, ReadPoint at) throws IOException {
             return read(at);
@@ -165,7 +166,10 @@ public final class BreakReader {
         return recording(table, true);
     }
 
-    /** @param entriesOnly whether the watermark must hold for evidence files. Unlike reads, they omit a transaction's pending parts */
+    /**
+     * @param entriesOnly whether the watermark must hold for evidence files. Unlike reads, they omit a transaction's
+     *     pending parts
+     */
     private Recording recording(TableName table, boolean entriesOnly) throws IOException {
         List<Recording> sources = sources(table, entriesOnly).getOrDefault(table.toString(), List.of());
         return new Recording(
@@ -201,7 +205,9 @@ public final class BreakReader {
         return sentences;
     }
 
-    /** A stolen key hides no change of a table. But its report may be no entry yet, so a list of everything names it. */
+    /**
+     * A stolen key hides no change of a table. But its report may be no entry yet, so a list of everything names it.
+     */
     private List<String> sentencesOfLedgers() throws IOException {
         List<String> sentences = new ArrayList<>();
         List<List<Break>> shards = ledgers.breaks();
@@ -238,7 +244,10 @@ public final class BreakReader {
                 noticedByRelays());
     }
 
-    /** These losses concern every table: the lost blocks may have had direct writes, or the record that a table is relayed. */
+    /**
+     * These losses concern every table: the lost blocks may have had direct writes, or the record that a table is
+     * relayed.
+     */
     private Stream<Span> noticedByRelays() throws IOException {
         return hasRelays() ? SourceRecords.losses(present()).stream().filter(this::isInPeriod) : Stream.empty();
     }
@@ -266,7 +275,9 @@ public final class BreakReader {
         return span.touches(start, endsNow ? Long.MAX_VALUE : end);
     }
 
-    /** By the name of a table, what its sources say about the period. It asks no other shard unless there is a source. */
+    /**
+     * By the name of a table, what its sources say about the period. It asks no other shard unless there is a source.
+     */
     private Map<String, List<Recording>> sources(@Nullable TableName only, boolean entriesOnly) throws IOException {
         // The name of a followed table begins with its schema.
         List<TableName> followers =

@@ -8,13 +8,16 @@ import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Tells a program that embeds the database when changes may be missing. Unlike the rest of this package, it is part of the API. */
+/**
+ * Tells a program that embeds the database when changes may be missing. Unlike the rest of this package, it is part of
+ * the API.
+ */
 public final class BreakWarnings {
     private BreakWarnings() {}
 
     /**
-     * A sentence for each time of a period in which changes, or their authors, may not have reached the ledger. Show them beside a
-     * diff, an activity or a history.
+     * A sentence for each time of a period in which changes, or their authors, may not have reached the ledger. Show
+     * them beside a diff, an activity or a history.
      *
      * @param table null for all tables
      * @param from null if the period has no start

@@ -8,8 +8,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One moment of all shards: the height of a block in each ledger. A read at a cut also sees the parts that are open there
- * and whose decision is inside the cut.
+ * One moment of all shards: the height of a block in each ledger. A read at a cut also sees the parts that are open
+ * there and whose decision is inside the cut.
  *
  * @param heights by shard
  */

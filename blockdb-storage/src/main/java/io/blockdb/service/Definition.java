@@ -29,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  * One table, index, rule or hold, as a ledger has it. All shards of a database must have the same definitions.
  *
  * @param id which one it is
- * @param setting the operation that puts it in force; null if it was never set, or was switched off, released or deleted
+ * @param setting the operation that puts it in force; null if it was never set, or was switched off, released or
+ *     deleted
  */
 public record Definition(Id id, @Nullable Operation setting) {
     /** Ends the id of a transaction with which the members copy a definition by themselves. */
@@ -37,7 +38,9 @@ public record Definition(Id id, @Nullable Operation setting) {
 
     private static final Id IMPLICIT = new Id(Kind.RULE, new String(RulesTable.IMPLICIT, UTF_8));
 
-    /** The kinds, in the order in which a ledger should get them: a table first, and holds before a rule that erases. */
+    /**
+     * The kinds, in the order in which a ledger should get them: a table first, and holds before a rule that erases.
+     */
     public enum Kind {
         /** The policy of a table, and whether it is erasable. */
         TABLE,

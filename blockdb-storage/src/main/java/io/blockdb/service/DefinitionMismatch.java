@@ -11,8 +11,8 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * A definition that a shard has in another way than shard 0. Its texts name no prefix, reason or condition, because they
- * also reach the log and the health.
+ * A definition that a shard has in another way than shard 0. Its texts name no prefix, reason or condition, because
+ * they also reach the log and the health.
  *
  * @param first as shard 0 has it
  * @param shard the other shard

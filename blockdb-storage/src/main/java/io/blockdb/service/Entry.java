@@ -23,7 +23,8 @@ public record Entry(
     /**
      * Who wrote an entry.
      *
-     * @param id as the ledger has it: the id of a principal, perhaps with an end user, or any text; empty if none was recorded
+     * @param id as the ledger has it: the id of a principal, perhaps with an end user, or any text; empty if none was
+     *     recorded
      * @param name the name of that principal; null if there is none, or if the caller may not see it
      */
     public record Author(String id, @Nullable String name) {

@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param erased as {@link ErasedRevisions#erased}
  * @param remaining as {@link ErasedRevisions#remaining}
- * @param last the newest erasure, and where any of the values may still be; null if none of the revisions ever had a value
+ * @param last the newest erasure, and where any of the values may still be; null if none of the revisions ever had a
+ *     value
  * @param warnings as {@link io.blockdb.db.ErasureCopies#warnings}, for all revisions, and even without an erasure
  */
 public record ErasedRecord(

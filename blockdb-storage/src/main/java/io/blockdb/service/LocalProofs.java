@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The proofs of a ledger in this process. It checks no rights.
  *
- * @param signsFirst whether a receipt waits for its checkpoint however long that takes. Otherwise it fails with a {@link
- *     io.blockdb.db.CheckpointPendingException} while many blocks must be read back
+ * @param signsFirst whether a receipt waits for its checkpoint however long that takes. Otherwise it fails with a
+ *     {@link io.blockdb.db.CheckpointPendingException} while many blocks must be read back
  */
 public record LocalProofs(BlockDb db, boolean signsFirst) implements Proofs {
     @Override

@@ -14,8 +14,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an administrator does with a database: in this process, or behind a server. {@link ErrorCode} classifies what the
- * methods throw.
+ * What an administrator does with a database: in this process, or behind a server. {@link ErrorCode} classifies what
+ * the methods throw.
  *
  * <p>Threading: any thread. Calls block.
  */

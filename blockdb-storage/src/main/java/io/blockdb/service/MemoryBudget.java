@@ -6,8 +6,8 @@ import java.util.concurrent.atomic.AtomicLong;
  * Limits the memory that a server holds for its clients, on all faces together. Each client is within its own limits,
  * but many of them could fill the heap. What does not fit is refused, and the client can try again.
  *
- * <p>Memory that outlives a request may take only a part of the budget. So transactions, queues and subscriptions cannot
- * shut out large reads and writes.
+ * <p>Memory that outlives a request may take only a part of the budget. So transactions, queues and subscriptions
+ * cannot shut out large reads and writes.
  *
  * <p>Threading: any thread.
  */
@@ -50,7 +50,9 @@ public final class MemoryBudget {
         return all.get();
     }
 
-    /** How often bytes were not available. While this grows, clients that hold memory and do not read should give way. */
+    /**
+     * How often bytes were not available. While this grows, clients that hold memory and do not read should give way.
+     */
     public long refusals() {
         return refusals.get();
     }

@@ -13,8 +13,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The proofs of one ledger: in this process, or behind a server. Nothing is checked here. {@link ErrorCode} classifies what
- * the methods throw.
+ * The proofs of one ledger: in this process, or behind a server. Nothing is checked here. {@link ErrorCode} classifies
+ * what the methods throw.
  *
  * <p>Threading: any thread. Calls block.
  */
@@ -27,8 +27,8 @@ public interface Proofs {
     Checkpoint checkpoint() throws IOException;
 
     /**
-     * The receipt of an entry. If no checkpoint covers the entry, one is signed. Fails with {@link ErrorCode#NOT_FOUND} if
-     * there is no such entry, or if it has another key.
+     * The receipt of an entry. If no checkpoint covers the entry, one is signed. Fails with {@link ErrorCode#NOT_FOUND}
+     * if there is no such entry, or if it has another key.
      */
     Receipt receipt(EntryKey entry) throws IOException;
 

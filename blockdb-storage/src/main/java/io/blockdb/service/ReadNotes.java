@@ -35,11 +35,11 @@ public record ReadNotes(List<String> expiry, List<String> breaks) {
     }
 
     /**
-     * Finds the {@link ReadNotes} of a read. A state of the present has none, and costs nothing here. All other calls may
-     * block. A failure becomes a note, so that the read itself still succeeds.
+     * Finds the {@link ReadNotes} of a read. A state of the present has none, and costs nothing here. All other calls
+     * may block. A failure becomes a note, so that the read itself still succeeds.
      *
-     * <p>Clients pin reads of the present to a cut, so a server does little for a state at a cut: it compares fewer keys, and
-     * does not look for breaks. The command line passes a cut only if its user has given one.
+     * <p>Clients pin reads of the present to a cut, so a server does little for a state at a cut: it compares fewer
+     * keys, and does not look for breaks. The command line passes a cut only if its user has given one.
      *
      * <p>Threading: any thread.
      */
@@ -78,7 +78,8 @@ public record ReadNotes(List<String> expiry, List<String> breaks) {
         }
 
         /**
-         * The caller must send the notes only beside the answer of {@code guarded}, which has checked the right to the table.
+         * The caller must send the notes only beside the answer of {@code guarded}, which has checked the right to the
+         * table.
          *
          * @param unguarded is searched for expired records. That shows no record, so it is not for the read audit log
          */
@@ -113,7 +114,10 @@ public record ReadNotes(List<String> expiry, List<String> breaks) {
             return ofState(table, at, () -> within(table, at, range, Long.MAX_VALUE));
         }
 
-        /** For a history, a diff or an activity log, which leave out no expired record. The parameters are those of {@link Store#breakWarnings}. */
+        /**
+         * For a history, a diff or an activity log, which leave out no expired record. The parameters are those of
+         * {@link Store#breakWarnings}.
+         */
         public ReadNotes ofChanges(@Nullable TableName table, @Nullable ReadPoint from, ReadPoint to) {
             return new ReadNotes(List.of(), breaks(table, from, to));
         }

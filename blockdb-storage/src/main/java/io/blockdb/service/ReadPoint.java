@@ -84,8 +84,8 @@ public record ReadPoint(
     }
 
     /**
-     * A moment that is valid only for listing tables, rules and holds. While a shard is away, shard 0 answers alone. It knows
-     * no sizes, and may lack tables that were never created.
+     * A moment that is valid only for listing tables, rules and holds. While a shard is away, shard 0 answers alone. It
+     * knows no sizes, and may lack tables that were never created.
      */
     public ReadPoint onlyDefinitions() {
         return new ReadPoint(consistency, maxLagMillis, cut, micros, keys, values, sinceExpired, true);
@@ -125,7 +125,9 @@ public record ReadPoint(
         return micros == null ? cut.toString() : cut + "@" + micros;
     }
 
-    /** When expiry is judged, as a number for a cursor: 0 for the present, 1 for the time of the cut, or else the time. */
+    /**
+     * When expiry is judged, as a number for a cursor: 0 for the present, 1 for the time of the cut, or else the time.
+     */
     public long expiryCode() {
         return !sinceExpired ? 0 : micros == null ? 1 : Math.max(1, micros);
     }

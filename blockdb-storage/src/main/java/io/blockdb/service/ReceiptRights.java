@@ -31,8 +31,9 @@ public record ReceiptRights(String author, boolean audits, boolean readsAll, Lis
     private static final List<TableName> ABOUT_TABLES = List.of(SystemTables.TABLES, SystemTables.STATE);
 
     /**
-     * Whether the caller may get the receipt of an entry. A reader of a table also gets those of the system entries that
-     * say something about that table: its policy, its roots, its totals, and its erasures. Every verifier needs the layout.
+     * Whether the caller may get the receipt of an entry. A reader of a table also gets those of the system entries
+     * that say something about that table: its policy, its roots, its totals, and its erasures. Every verifier needs
+     * the layout.
      *
      * @param erasure the value of the entry, if it is an erasure
      */

@@ -8,10 +8,10 @@ import java.util.Locale;
  * How the changes of one table and period have reached the ledger. Times are microseconds since the Unix epoch.
  *
  * @param source where the changes were made
- * @param loaded when the table's initial load ended, or its first change was relayed; otherwise 0. A period without a start
- *     begins there
- * @param reached the ledger has the source's changes up to this time, apart from the breaks. It is never after the period's end.
- *     0 if there is no source, or no record of that time
+ * @param loaded when the table's initial load ended, or its first change was relayed; otherwise 0. A period without a
+ *     start begins there
+ * @param reached the ledger has the source's changes up to this time, apart from the breaks. It is never after the
+ *     period's end. 0 if there is no source, or no record of that time
  * @param breaks those that touch the period, by their beginning
  */
 public record Recording(Source source, long loaded, long reached, List<Span> breaks) {

@@ -61,7 +61,10 @@ public final class SavedCompromisedKeys {
         return ends.containsKey(key);
     }
 
-    /** Stores the thefts that a ledger lacks, with {@link CompromisedKeyFiles#storeInLedger}. Returns the ids of their keys. */
+    /**
+     * Stores the thefts that a ledger lacks, with {@link CompromisedKeyFiles#storeInLedger}. Returns the ids of their
+     * keys.
+     */
     public Set<String> loadInto(Path directory) throws IOException {
         Map<String, KeyEnd> lacking = ends.isEmpty() ? Map.of() : lackingIn(directory);
         for (Map.Entry<String, KeyEnd> theft : lacking.entrySet()) {

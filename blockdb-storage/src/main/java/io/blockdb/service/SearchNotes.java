@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * What a list of changes or of activity says about its own search. Only the page that passes a left-out entry warns of it,
- * so keep the warnings of all pages.
+ * What a list of changes or of activity says about its own search. Only the page that passes a left-out entry warns of
+ * it, so keep the warnings of all pages.
  *
  * @param authors the authors that were asked for, and the same with ids in place of names. A server does not send them
  * @param searched what was searched, in sentences; empty if a server of 0.3.0 has answered

@@ -36,8 +36,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads what followers and relays say about their tables. docs/internals/formats.md has these records. Clients write them, so any value
- * may be malformed, and then says nothing.
+ * Reads what followers and relays say about their tables. docs/internals/formats.md has these records. Clients write
+ * them, so any value may be malformed, and then says nothing.
  *
  * <p>Threading: one thread at a time.
  */
@@ -55,8 +55,9 @@ public final class SourceRecords {
     public static final String LOSS_PREFIX = "lost/";
 
     /**
-     * After a source's id in the key of a table, it says that the table has {@link RelayPeriod}s. Release 0.5.0 does not read those. It
-     * takes the suffix for a part of the id, finds no reached time, and so never calls the table unbroken.
+     * After a source's id in the key of a table, it says that the table has {@link RelayPeriod}s. Release 0.5.0 does
+     * not read those. It takes the suffix for a part of the id, finds no reached time, and so never calls the table
+     * unbroken.
      */
     public static final String ROWS_SUFFIX = "+rows";
 
@@ -78,8 +79,9 @@ public final class SourceRecords {
     private final @Nullable TableName only;
 
     /**
-     * A period that a relay records for a table of SQL rows: a gap, or a comparison of all rows. Its times are in its key, in microseconds
-     * of a fixed width. So the keys sort by time, and a reader can skip the many gaps that share a start.
+     * A period that a relay records for a table of SQL rows: a gap, or a comparison of all rows. Its times are in its
+     * key, in microseconds of a fixed width. So the keys sort by time, and a reader can skip the many gaps that share a
+     * start.
      */
     public record RelayPeriod(long from, long until) {
         /** With a table's name, it begins the keys of the periods in which rows have changed unseen. */
@@ -230,7 +232,10 @@ public final class SourceRecords {
         return found;
     }
 
-    /** One table gets the breaks of all revisions, so that no later write hides one. For all tables that would cost too much. */
+    /**
+     * One table gets the breaks of all revisions, so that no later write hides one. For all tables that would cost too
+     * much.
+     */
     private Map<String, List<Span>> breaksIn(TableName positions) throws IOException {
         Map<String, List<Span>> tables = new TreeMap<>();
         if (only == null) {
@@ -337,7 +342,10 @@ public final class SourceRecords {
         return earliest;
     }
 
-    /** The gaps that relays have found in a table. Of those with one start, only the last is read, because it covers the others. */
+    /**
+     * The gaps that relays have found in a table. Of those with one start, only the last is read, because it covers the
+     * others.
+     */
     private Collection<Span> gapsOf(String table) throws IOException {
         String prefix = RelayPeriod.GAP_PREFIX + table + "/";
         Map<Long, Span> gaps = new TreeMap<>();
@@ -372,8 +380,9 @@ public final class SourceRecords {
     }
 
     /**
-     * A retired source looks like one whose relay is down, so only its operator can tell them apart. If the operator has called a
-     * reached time the last one, no later change is missing. A relay that records a further time undoes that.
+     * A retired source looks like one whose relay is down, so only its operator can tell them apart. If the operator
+     * has called a reached time the last one, no later change is missing. A relay that records a further time undoes
+     * that.
      */
     private long reachedBy(String source) throws IOException {
         Map.Entry<String, Long> then = newestReached(end, source);
@@ -383,7 +392,9 @@ public final class SourceRecords {
         return retired ? Long.MAX_VALUE : then.getValue();
     }
 
-    /** The highest key among a source's reached times, and its highest time. Without one, the start of such keys and 0. */
+    /**
+     * The highest key among a source's reached times, and its highest time. Without one, the start of such keys and 0.
+     */
     private static Map.Entry<String, Long> newestReached(List<StoreSnapshot> moments, String source)
             throws IOException {
         KeyRange times = KeyRange.prefix(bytes(REACHED_PREFIX + source + "/"));
@@ -408,7 +419,10 @@ public final class SourceRecords {
         return only == null || only.toString().equals(table);
     }
 
-    /** Visits the present records whose keys begin with a prefix and a start. The visitor gets each key without the prefix. */
+    /**
+     * Visits the present records whose keys begin with a prefix and a start. The visitor gets each key without the
+     * prefix.
+     */
     private void scan(TableName table, String prefix, String start, BiConsumer<String, byte @Nullable []> visitor)
             throws IOException {
         for (StoreSnapshot moment : present) {

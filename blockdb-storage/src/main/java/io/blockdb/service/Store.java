@@ -49,18 +49,18 @@ public interface Store {
      * Changes a table, an index or a hold, whole or not at all. What is in force already is not written again. Returns
      * once the change is durable.
      *
-     * @param definitions what to change of one table, in order: {@link Operation.CreateTable} or {@link
-     *     Operation.AlterTable}, {@link Operation.SetRetention}, {@link Operation.SetProved} and {@link Operation.SetRule}.
-     *     Or one {@link Operation.SetImplicitTables}, {@link Operation.CreateIndex}, {@link
-     *     Operation.DeleteIndex}, {@link Operation.PlaceHold} or {@link Operation.ReleaseHold}
+     * @param definitions what to change of one table, in order: {@link Operation.CreateTable} or
+     *     {@link Operation.AlterTable}, {@link Operation.SetRetention}, {@link Operation.SetProved} and
+     *     {@link Operation.SetRule}. Or one {@link Operation.SetImplicitTables}, {@link Operation.CreateIndex},
+     *     {@link Operation.DeleteIndex}, {@link Operation.PlaceHold} or {@link Operation.ReleaseHold}
      * @return its entries in the first ledger
      */
     Commit define(List<Operation> definitions, String author) throws IOException;
 
     /**
-     * Creates a table. One that exists keeps its {@code erase_after} and its rule. It gets a longer {@code keep} unless that
-     * exceeds its {@code erase_after}, and proofs unless they were switched off. Another policy or {@code erasable} is
-     * refused. {@link #define(List, String)} treats these definitions in the same way.
+     * Creates a table. One that exists keeps its {@code erase_after} and its rule. It gets a longer {@code keep} unless
+     * that exceeds its {@code erase_after}, and proofs unless they were switched off. Another policy or
+     * {@code erasable} is refused. {@link #define(List, String)} treats these definitions in the same way.
      *
      * @param definitions from {@link TableDefinitions#create}
      */
@@ -70,8 +70,8 @@ public interface Store {
     DueCount countDue(TableName table, Duration period) throws IOException;
 
     /**
-     * A sentence for each break of a period, in which changes or their authors may be missing. A server of release 0.4.0 knows
-     * none.
+     * A sentence for each break of a period, in which changes or their authors may be missing. A server of release
+     * 0.4.0 knows none.
      *
      * @param table null for all that the caller may see
      * @param from null if the period has no start

@@ -86,8 +86,8 @@ public interface StoreSnapshot {
     History history(TableName table, byte[] key, long from, int countMax, long bytesMax) throws IOException;
 
     /**
-     * As {@link Snapshot#reversedHistory}, with blocks and authors. A server passes such a request to a member that holds
-     * the key. Everybody else reads the history from its beginning, which works with members of any release.
+     * As {@link Snapshot#reversedHistory}, with blocks and authors. A server passes such a request to a member that
+     * holds the key. Everybody else reads the history from its beginning, which works with members of any release.
      */
     default History reversedHistory(TableName table, byte[] key, long from, int countMax, long bytesMax)
             throws IOException {
@@ -115,8 +115,8 @@ public interface StoreSnapshot {
     }
 
     /**
-     * A page of what has happened to the records of a table after an earlier moment, up to this one. An author of the query may
-     * also be the name of a principal.
+     * A page of what has happened to the records of a table after an earlier moment, up to this one. An author of the
+     * query may also be the name of a principal.
      *
      * @param from null, or a time before the first block, to begin before the first entry
      * @throws IllegalArgumentException if it is later than this moment

@@ -43,7 +43,9 @@ public final class TableDefinitions {
         return definitions;
     }
 
-    /** The warning if a table that exists still erases its values before the {@code keep} of a create; otherwise null. */
+    /**
+     * The warning if a table that exists still erases its values before the {@code keep} of a create; otherwise null.
+     */
     public static @Nullable String earlyErasure(List<Operation> asked, TableCreation creation) {
         String own = creation.differences().get("erase_after");
         long period = own == null ? 0 : RetentionRule.period(own).toSeconds();

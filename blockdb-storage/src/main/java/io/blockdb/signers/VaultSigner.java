@@ -16,8 +16,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A key of Vault's transit engine. Each of its versions is a public key. A request for a signature names the version, so
- * a rotation inside Vault changes nothing until the ledger has the new key.
+ * A key of Vault's transit engine. Each of its versions is a public key. A request for a signature names the version,
+ * so a rotation inside Vault changes nothing until the ledger has the new key.
  *
  * <p>Threading: any thread.
  */

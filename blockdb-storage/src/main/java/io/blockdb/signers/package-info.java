@@ -1,4 +1,6 @@
-/** Signs with keys outside the process: in Vault, or through a command. {@link io.blockdb.signers.Signers} makes both. */
+/**
+ * Signs with keys outside the process: in Vault, or through a command. {@link io.blockdb.signers.Signers} makes both.
+ */
 @NullMarked
 package io.blockdb.signers;
 

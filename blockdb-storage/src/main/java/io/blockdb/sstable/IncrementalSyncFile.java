@@ -9,10 +9,11 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 
 /**
- * A file that another thread syncs while it is written. The disk then works beside the writer, and {@link #sync} waits only for
- * the last few megabytes. Otherwise the system would keep the whole file in memory until then.
+ * A file that another thread syncs while it is written. The disk then works beside the writer, and {@link #sync} waits
+ * only for the last few megabytes. Otherwise the system would keep the whole file in memory until then.
  *
- * <p>The system reports a failed sync only once. So after one has failed, no other begins, and {@link #sync} throws that failure.
+ * <p>The system reports a failed sync only once. So after one has failed, no other begins, and {@link #sync} throws
+ * that failure.
  *
  * <p>Threading: one thread at a time, also for {@link #sync}.
  */

@@ -6,8 +6,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An index page in memory. It numbers its children, finds most of them without reading its bytes, and refers directly to
- * those that are in the {@link PageCache}.
+ * An index page in memory. It numbers its children, finds most of them without reading its bytes, and refers directly
+ * to those that are in the {@link PageCache}.
  *
  * <p>Threading: as {@link SstablePage}.
  */

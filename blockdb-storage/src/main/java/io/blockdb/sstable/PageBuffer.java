@@ -3,8 +3,8 @@ package io.blockdb.sstable;
 import java.util.Arrays;
 
 /**
- * Reusable memory for a page that will not be cached. New arrays are in no cache of the processor, so filling them takes
- * longer than decompressing a page.
+ * Reusable memory for a page that will not be cached. New arrays are in no cache of the processor, so filling them
+ * takes longer than decompressing a page.
  *
  * <p>Threading: one thread at a time.
  */

@@ -115,8 +115,8 @@ public final class PageCache {
     }
 
     /**
-     * As {@link #get(Page[], int)}, the bytes of many pages; null for those that are not there. It counts the hits at the end,
-     * because the processor finishes all reads before it counts.
+     * As {@link #get(Page[], int)}, the bytes of many pages; null for those that are not there. It counts the hits at
+     * the end, because the processor finishes all reads before it counts.
      */
     byte[][] bytesOf(@Nullable SstablePage[] shortcuts, int[] places) {
         byte[][] bytes = new byte[places.length][];
@@ -141,8 +141,8 @@ public final class PageCache {
     }
 
     /**
-     * Adds a page, if it fits and no other thread has added it. While it is cached, it is also at a place in an array of
-     * shortcuts, and no longer at an earlier such place.
+     * Adds a page, if it fits and no other thread has added it. While it is cached, it is also at a place in an array
+     * of shortcuts, and no longer at an earlier such place.
      *
      * @return the cached page, or the given one if it was not cached
      */

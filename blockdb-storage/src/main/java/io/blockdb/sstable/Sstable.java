@@ -24,10 +24,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An open SSTable, for point reads, cursors and verification. All methods except {@link #verify} read through the
- * file's map, unless the {@link MapPolicy} is against it: a page is copied to the heap, verified and decompressed, and never parsed in mapped memory. A
- * page with a wrong checksum causes a {@link CorruptionException} at every access, and never a missing entry. So does a
- * malformed page with a matching checksum, as far as a read decodes it. Only {@link #verify} checks that separators and
- * filter agree with the entries.
+ * file's map, unless the {@link MapPolicy} is against it: a page is copied to the heap, verified and decompressed, and
+ * never parsed in mapped memory. A page with a wrong checksum causes a {@link CorruptionException} at every access, and
+ * never a missing entry. So does a malformed page with a matching checksum, as far as a read decodes it. Only
+ * {@link #verify} checks that separators and filter agree with the entries.
  *
  * <p>Threading: any thread, without locks; each cursor is for one thread. The owner must close it after the last reader
  * has finished, which {@link SstableCache} ensures. A later read throws an {@link IllegalStateException}, unless the
@@ -215,8 +215,8 @@ public final class Sstable implements Closeable {
     }
 
     /**
-     * Marks the keys that pass the Bloom filter. Each step is taken for all keys before the next one, so that their cache
-     * misses overlap.
+     * Marks the keys that pass the Bloom filter. Each step is taken for all keys before the next one, so that their
+     * cache misses overlap.
      *
      * @param hashes the {@link #filterHash} of each key
      * @param numbers which of the keys to test

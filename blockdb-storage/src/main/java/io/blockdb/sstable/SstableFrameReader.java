@@ -51,7 +51,9 @@ final class SstableFrameReader {
         return read(kind, frame, null);
     }
 
-    /** As {@link #read(int, FrameRef)}. With a buffer, the raw bytes are at the beginning of an array of that buffer. */
+    /**
+     * As {@link #read(int, FrameRef)}. With a buffer, the raw bytes are at the beginning of an array of that buffer.
+     */
     byte[] read(int kind, FrameRef frame, @Nullable PageBuffer buffer) throws IOException {
         long offset = frame.offset();
         int length = frame.length();

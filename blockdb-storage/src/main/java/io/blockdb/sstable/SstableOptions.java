@@ -14,13 +14,18 @@ public record SstableOptions(int pageSize, int restartInterval, int filterBitsPe
     /** Pages of 4 KiB, a restart every 16 entries, 12 filter bits for each key, compressed. */
     public static final SstableOptions DEFAULT = new SstableOptions(4096, 16, 12, true);
 
-    /** For level 0. A read asks the filters of all its files, so each lets only about 0.01 % of the absent keys pass. */
+    /**
+     * For level 0. A read asks the filters of all its files, so each lets only about 0.01 % of the absent keys pass.
+     */
     private static final SstableOptions FLUSHED = new SstableOptions(4096, 16, 24, true);
 
     /** For level 1. Its size is bounded, so a filter that lets only 0.1 % pass costs a large index little memory. */
     private static final SstableOptions LEVEL_1 = new SstableOptions(4096, 16, 16, true);
 
-    /** For the levels from 2 on, which are much larger than the cache. Longer pages compress better, and need fewer index pages. */
+    /**
+     * For the levels from 2 on, which are much larger than the cache. Longer pages compress better, and need fewer
+     * index pages.
+     */
     private static final SstableOptions DEEP = new SstableOptions(8192, 16, 12, true);
 
     /**

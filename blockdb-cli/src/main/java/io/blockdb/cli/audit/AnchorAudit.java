@@ -208,7 +208,8 @@ final class AnchorAudit {
     }
 
     /**
-     * Compares a checkpoint, and counts it as evidence. Those of a bucket and of stamps come in the order of their sizes.
+     * Compares a checkpoint, and counts it as evidence. Those of a bucket and of stamps come in the order of their
+     * sizes.
      *
      * @param lockedUntil when its lock in a bucket ends; null if it has none
      */

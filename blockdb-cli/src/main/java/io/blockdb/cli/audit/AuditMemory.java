@@ -67,7 +67,9 @@ record AuditMemory(Path directory, AuditSource.Kind kind, String address, String
         }
     }
 
-    /** As {@link AnchorAudit#compare}. A forger can record a restore too, so only the auditor may give the memory up. */
+    /**
+     * As {@link AnchorAudit#compare}. A forger can record a restore too, so only the auditor may give the memory up.
+     */
     boolean compare(AnchorAudit audit, Findings earlier) {
         Path file = file(audit.id());
         boolean continues = audit.compare(kind, "the checkpoint in " + file, earlier.last());

@@ -3,8 +3,8 @@ package io.blockdb.cli.backend;
 import java.util.regex.Pattern;
 
 /**
- * The English texts by which the command line decides. Released command lines read them too, so a server never changes these
- * words. A new decision needs a code or a field instead.
+ * The English texts by which the command line decides. Released command lines read them too, so a server never changes
+ * these words. A new decision needs a code or a field instead.
  */
 public final class ServerTexts {
     /** Begins the refusal to replace a key that the database still has. */

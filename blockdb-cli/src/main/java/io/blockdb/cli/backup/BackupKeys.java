@@ -137,7 +137,9 @@ final class BackupKeys {
         return verifier;
     }
 
-    /** Takes the keys of a restored ledger. If it has retired all that the key list ends, no change of keys is missing. */
+    /**
+     * Takes the keys of a restored ledger. If it has retired all that the key list ends, no change of keys is missing.
+     */
     void compareWith(List<LedgerKey> restored) {
         KeyList list = list();
         Origin origin = restored.get(0).key().origin();

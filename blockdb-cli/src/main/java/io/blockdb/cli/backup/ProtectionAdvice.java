@@ -6,7 +6,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What the operator does about protections after a restore. {@code WaysBackTest} runs the commands in these sentences. */
+/**
+ * What the operator does about protections after a restore. {@code WaysBackTest} runs the commands in these sentences.
+ */
 final class ProtectionAdvice {
     static final String SKIP = "--skip-later-protections";
 

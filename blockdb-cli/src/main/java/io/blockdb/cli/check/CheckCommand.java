@@ -157,7 +157,10 @@ public final class CheckCommand extends RecordsCommand {
         }
     }
 
-    /** Gives the question that an evidence file must answer, from the one that it has. Null if the command line asks none. */
+    /**
+     * Gives the question that an evidence file must answer, from the one that it has. Null if the command line asks
+     * none.
+     */
     private @Nullable UnaryOperator<EvidenceQuestion> question() {
         if (!table.given() && !asked.namesKeys() && text("--at") == null) {
             return filters.given() ? filters::appliedTo : null;

@@ -155,7 +155,9 @@ public final class CheckStateCommand extends RecordsCommand {
         return ExitCode.DONE;
     }
 
-    /** A proof does not name its question. This returns the first that its keys suggest and that passes the whole check. */
+    /**
+     * A proof does not name its question. This returns the first that its keys suggest and that passes the whole check.
+     */
     private StateQuestion inferQuestion(ProofInput input, List<Long> heights, Keyring keyring)
             throws IOException, MalformedException, ProofException {
         for (StateQuestion question : StateFile.likelyQuestions(input, keyring)) {

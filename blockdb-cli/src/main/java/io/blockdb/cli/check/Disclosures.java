@@ -24,7 +24,10 @@ public final class Disclosures {
                         .toList());
     }
 
-    /** For the reader of a file: the number of keys, and the records whose entries it has. It never repeats their values. */
+    /**
+     * For the reader of a file: the number of keys, and the records whose entries it has. It never repeats their
+     * values.
+     */
     static List<String> of(Evidence evidence) {
         List<String> lines = new ArrayList<>(List.of(LABEL + countOf(evidence.revealedKeys())));
         List<Evidence.RevealedRecord> records = evidence.revealedRecords();

@@ -55,7 +55,10 @@ public record EvidenceRows(Evidence evidence) {
         return answer != null && answer.question().kind() != EvidenceQuestion.Kind.FIND;
     }
 
-    /** Adds a row for each revision of the records in the answer. An erasure follows the revision whose value it has erased. */
+    /**
+     * Adds a row for each revision of the records in the answer. An erasure follows the revision whose value it has
+     * erased.
+     */
     void addTo(Rows rows) throws IOException {
         Map<String, String> names = new HashMap<>();
         evidence.parts().forEach(part -> names.putAll(part.names()));

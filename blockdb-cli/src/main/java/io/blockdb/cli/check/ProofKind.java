@@ -65,8 +65,8 @@ public enum ProofKind {
     }
 
     /**
-     * The first kind that begins as the input does, apart from white space and a mail's quote marks. An export may begin
-     * as gzip does. A strict parser follows, so a wrong guess proves nothing.
+     * The first kind that begins as the input does, apart from white space and a mail's quote marks. An export may
+     * begin as gzip does. A strict parser follows, so a wrong guess proves nothing.
      */
     static ProofKind of(ProofInput input) throws IOException {
         String text = start(input);

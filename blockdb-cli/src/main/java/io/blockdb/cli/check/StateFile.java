@@ -60,7 +60,10 @@ final class StateFile implements Closeable {
         return cutIn(last);
     }
 
-    /** The questions that a file may answer: about its only key, then about each prefix that its keys share, widest first. */
+    /**
+     * The questions that a file may answer: about its only key, then about each prefix that its keys share, widest
+     * first.
+     */
     static List<StateQuestion> likelyQuestions(ProofInput file, Keyring keyring)
             throws IOException, MalformedException, ProofException {
         TableName table = null;

@@ -70,8 +70,8 @@ public final class TrustedKeys {
     }
 
     /**
-     * The keys of a plain list that a later key of the same signer and ledger follows. They may be retired. A key list has
-     * none, because it says which are.
+     * The keys of a plain list that a later key of the same signer and ledger follows. They may be retired. A key list
+     * has none, because it says which are.
      */
     List<VerifierKey> followed() {
         List<VerifierKey> followed = new ArrayList<>();
@@ -133,7 +133,8 @@ public final class TrustedKeys {
     }
 
     /**
-     * Parses verifier keys. Each element is some keys, or the name of a file with them. A key list gives all of its keys.
+     * Parses verifier keys. Each element is some keys, or the name of a file with them. A key list gives all of its
+     * keys.
      *
      * @param option the option that they were given with
      * @throws UsageException if one is not a verifier key
@@ -203,7 +204,9 @@ public final class TrustedKeys {
         }
     }
 
-    /** The text of each signer. One signer cannot reach a threshold above 1, so then a single text must list several. */
+    /**
+     * The text of each signer. One signer cannot reach a threshold above 1, so then a single text must list several.
+     */
     private static List<String> split(List<String> options, int threshold, Consumer<String> notes) {
         List<String> texts = options.stream().map(TrustedKeys::text).toList();
         if (threshold <= 1 || texts.size() != 1) {

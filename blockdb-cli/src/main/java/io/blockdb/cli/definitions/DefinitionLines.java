@@ -31,8 +31,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes and reads the first section of an export with definitions: one JSON object a line. An admin may edit it, so the
- * reader refuses what it does not know, and what contradicts itself.
+ * Writes and reads the first section of an export with definitions: one JSON object a line. An admin may edit it, so
+ * the reader refuses what it does not know, and what contradicts itself.
  *
  * <p>Threading: one thread at a time.
  */

@@ -51,8 +51,8 @@ public record Definitions(
     }
 
     /**
-     * A grant, and who has it. A principal has another id in each database, so it is known by its account of single sign-on,
-     * its group, or else its name.
+     * A grant, and who has it. A principal has another id in each database, so it is known by its account of single
+     * sign-on, its group, or else its name.
      */
     public record Granted(
             String name,

@@ -34,7 +34,8 @@ public record DefinitionsReader(
     /**
      * Reads them.
      *
-     * @param writersAt principals that still exist also get the role writer as they had it then; null for no such moment
+     * @param writersAt principals that still exist also get the role writer as they had it then; null for no such
+     *     moment
      */
     public Definitions read(Permissions rights, @Nullable StoreSnapshot writersAt) throws IOException {
         TableRules rules = snapshot.rules();

@@ -36,8 +36,9 @@ import org.jspecify.annotations.Nullable;
  * Compares the definitions of a file with a database. The result is the writes that are missing, and the conflicts that
  * keep the import from making them. Planning writes nothing.
  *
- * <p>The import first writes a marker, which names the file and the admin. Without the marker, all tables must be new. With
- * it, the import continues: it writes only what the ledger has never had, so it undoes no change that an admin has made since.
+ * <p>The import first writes a marker, which names the file and the admin. Without the marker, all tables must be new.
+ * With it, the import continues: it writes only what the ledger has never had, so it undoes no change that an admin has
+ * made since.
  *
  * <p>Threading: one thread at a time.
  */
@@ -157,7 +158,9 @@ public final class ImportPlan {
         add(phase, db -> db.define(List.of(definition)));
     }
 
-    /** Periods count from the import. If the clock is behind, the records look older than they are once it is corrected. */
+    /**
+     * Periods count from the import. If the clock is behind, the records look older than they are once it is corrected.
+     */
     private void checkClock() {
         if (target.time() < file.source().time()
                 && definitions.tables().stream().anyMatch(Definitions.Table::hasRetention)) {
@@ -174,9 +177,9 @@ public final class ImportPlan {
     }
 
     /**
-     * A server or member that is too old must refuse the first write, and not a later one. The marker needs the level of
-     * holds, and each release that knows it knows all other definitions except {@code _rules}. So that table gets its
-     * first entry before the marker, with the value that applies anyway.
+     * A server or member that is too old must refuse the first write, and not a later one. The marker needs the level
+     * of holds, and each release that knows it knows all other definitions except {@code _rules}. So that table gets
+     * its first entry before the marker, with the value that applies anyway.
      */
     private void planLevel() {
         boolean needsRules = !definitions.implicitTables()

@@ -7,7 +7,10 @@ import io.blockdb.service.Predecessors;
 import java.io.IOException;
 import java.util.List;
 
-/** The ledgers that a database continues. The commands look them up by themselves, because a server of 0.4.0 does not remind. */
+/**
+ * The ledgers that a database continues. The commands look them up by themselves, because a server of 0.4.0 does not
+ * remind.
+ */
 public final class PreviousLedgers {
     private PreviousLedgers() {}
 

@@ -21,8 +21,8 @@ import java.util.Objects;
 import java.util.TreeMap;
 
 /**
- * An entry of a system table, with the fields that docs/internals/LEDGER.md describes. Unlike the lists of a {@link StoreSnapshot}, these also
- * show what was released, deleted or revoked.
+ * An entry of a system table, with the fields that docs/internals/LEDGER.md describes. Unlike the lists of a
+ * {@link StoreSnapshot}, these also show what was released, deleted or revoked.
  */
 record SystemEntry(long sequence, ResponseFields fields) {
     static final TableName TABLES = TableName.of("_tables");

@@ -172,7 +172,10 @@ final class DemoDataWriter {
         return put(new WriteBatch(), CUSTOMERS, customer.id(), customer.json().replace(before, after));
     }
 
-    /** The clerk writes the invoices of some days, the bank reports their payments, and the bookkeeper closes what is paid and approves expenses. */
+    /**
+     * The clerk writes the invoices of some days, the bank reports their payments, and the bookkeeper closes what is
+     * paid and approves expenses.
+     */
     private void book(LocalDate first, LocalDate last, List<Sale> sales) throws IOException {
         WriteBatch issued = new WriteBatch();
         WriteBatch received = new WriteBatch();

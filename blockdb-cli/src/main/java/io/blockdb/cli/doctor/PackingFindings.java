@@ -11,7 +11,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Advises packing where it is off: to a member at once, and otherwise once a segment is full. A failure to ask is a finding elsewhere. */
+/**
+ * Advises packing where it is off: to a member at once, and otherwise once a segment is full. A failure to ask is a
+ * finding elsewhere.
+ */
 final class PackingFindings {
     private PackingFindings() {}
 

@@ -121,7 +121,10 @@ record ChangeFormat(CliSession session, boolean showsValues, boolean ofEntries) 
         out.line("");
     }
 
-    /** Prints what an event has done, and returns the value after it. An unknown value is null, so the next one is shown whole. */
+    /**
+     * Prints what an event has done, and returns the value after it. An unknown value is null, so the next one is shown
+     * whole.
+     */
     private @Nullable Value step(Event event, @Nullable Value before, Supplier<@Nullable Value> written)
             throws IOException {
         if (event.kind() == Kind.ERASED) {

@@ -201,7 +201,10 @@ public final class DiffCommand extends BaseCommand {
         return values;
     }
 
-    /** A field that some records lack is usual. One that cannot be compared, or that none has, makes the answer worthless. */
+    /**
+     * A field that some records lack is usual. One that cannot be compared, or that none has, makes the answer
+     * worthless.
+     */
     private static int exitCode(DiffTotals totals) {
         boolean emptySum = totals.sums().stream()
                 .anyMatch(sum -> sum.unreadable() > 0

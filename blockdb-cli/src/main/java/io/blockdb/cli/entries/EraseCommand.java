@@ -75,7 +75,9 @@ import picocli.CommandLine.Parameters;
 public final class EraseCommand extends RecordsCommand {
     private static final int WAIT_MAX = 600;
 
-    /** A command without --sequence lists at most this many entries, and reads about this many bytes of their values. */
+    /**
+     * A command without --sequence lists at most this many entries, and reads about this many bytes of their values.
+     */
     private static final int CANDIDATES_MAX = 1_000;
 
     private static final int CANDIDATE_BYTES = 16 << 20;

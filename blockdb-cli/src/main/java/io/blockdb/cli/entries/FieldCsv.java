@@ -29,8 +29,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes changes as CSV with two columns for each field: before and after. The first line names the fields. So unless the user
- * has named them, all changes wait in memory.
+ * Writes changes as CSV with two columns for each field: before and after. The first line names the fields. So unless
+ * the user has named them, all changes wait in memory.
  *
  * <p>Threading: one thread; used once.
  */

@@ -302,7 +302,10 @@ public final class ExportCommand extends BaseCommand {
         return ExitCode.DONE;
     }
 
-    /** Names the definitions that the file lacks. It says the same whether or not there are some that the user may not see. */
+    /**
+     * Names the definitions that the file lacks. It says the same whether or not there are some that the user may not
+     * see.
+     */
     private void noteLeftBehind(Database db, StoreSnapshot snapshot, @Nullable TableName only, boolean lacksErased) {
         String lacking;
         try {

@@ -180,7 +180,9 @@ final class TransactionReport {
         json.writeEndObject();
     }
 
-    /** A row is an object. An erased one is the text "(erased)", and what another writer has put there is a text too. */
+    /**
+     * A row is an object. An erased one is the text "(erased)", and what another writer has put there is a text too.
+     */
     private static void write(JsonGenerator json, String field, @Nullable Value value) throws IOException {
         byte[] bytes = bytes(value);
         Map<String, String> object = bytes == null ? null : FieldChange.fieldsOf(bytes);

@@ -37,8 +37,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code import --definitions}: checks the whole file, plans, and then writes definitions and records in the plan's order.
- * It stops at the first record that cannot be written, so the grants come only after all records. A record whose
+ * {@code import --definitions}: checks the whole file, plans, and then writes definitions and records in the plan's
+ * order. It stops at the first record that cannot be written, so the grants come only after all records. A record whose
  * key the database has ever had is left out.
  *
  * <p>Threading: one thread at a time.
@@ -191,8 +191,8 @@ final class DefinitionsImport {
     }
 
     /**
-     * The offset up to which no record is left to write. It may be after the journal's, because a batch whose records are all
-     * left out writes no request id.
+     * The offset up to which no record is left to write. It may be after the journal's, because a batch whose records
+     * are all left out writes no request id.
      */
     private long done(NewKeysTarget target, ResumePoint from) throws IOException {
         long[] done = {from.offset()};

@@ -232,7 +232,9 @@ public final class ImportCommand extends SentenceCommand {
         return Files.exists(Path.of(file)) && !Files.isRegularFile(Path.of(file));
     }
 
-    /** Checks the file if that was requested or the user is at a terminal. For a pipe, only the table can be checked. */
+    /**
+     * Checks the file if that was requested or the user is at a terminal. For a pipe, only the table can be checked.
+     */
     private boolean mayStart(TableName name, @Nullable ImportJournal journal) throws IOException {
         if (!checkFirst && (!Confirmation.canAsk(session()) || file.equals("-"))) {
             return true;

@@ -41,9 +41,9 @@ import org.jspecify.annotations.Nullable;
  * <p>The name of an import is a hash of the whole file and of the options that decide how a line is read. So a file
  * that grew is another import.
  *
- * <p>An id is the text {@code import/}, 32 hex digits of the name, and the numbers of a {@link ResumePoint}. A {@code /}
- * precedes each number. The run and the entries have 4 hex digits, the others 14. With fixed lengths, ids sort by run
- * and offset. Ids of an earlier version end after the lines.
+ * <p>An id is the text {@code import/}, 32 hex digits of the name, and the numbers of a {@link ResumePoint}. A
+ * {@code /} precedes each number. The run and the entries have 4 hex digits, the others 14. With fixed lengths, ids
+ * sort by run and offset. Ids of an earlier version end after the lines.
  *
  * <p>The types of the columns are not a part of the name. Their hash ends the id, with 16 hex digits, if there are any.
  * So an import finds an earlier one with other types, and can refuse to put two forms of rows into one table.

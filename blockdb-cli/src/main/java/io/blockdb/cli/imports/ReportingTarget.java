@@ -17,8 +17,8 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The target of an import that writes. It reports implicitly created tables, and counts the rows for the report of a partial
- * import.
+ * The target of an import that writes. It reports implicitly created tables, and counts the rows for the report of a
+ * partial import.
  *
  * <p>Threading: one thread at a time.
  */

@@ -16,8 +16,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The database that {@code --database} names. {@code init} only reads it, and links to it. So no failure of {@code init} can
- * harm it, and its server may still run.
+ * The database that {@code --database} names. {@code init} only reads it, and links to it. So no failure of
+ * {@code init} can harm it, and its server may still run.
  *
  * @param directory an absolute path without links
  * @param keys all keys of its ledger

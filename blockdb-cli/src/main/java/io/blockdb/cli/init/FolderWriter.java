@@ -126,8 +126,8 @@ final class FolderWriter {
     }
 
     /**
-     * The other members copy this ledger at their first start, and then make signing keys of their own. With shards, that
-     * start makes it shard 0, and creates the others.
+     * The other members copy this ledger at their first start, and then make signing keys of their own. With shards,
+     * that start makes it shard 0, and creates the others.
      */
     private LedgerId createLedger(Plan.Server first, Instant now) throws IOException {
         Path data = createPrivate(plan.folder(top, first).resolve(Layout.DATA));

@@ -44,7 +44,9 @@ record Plan(
         }
     }
 
-    /** Absolute paths. The files stay where they are, and links stay unresolved, so that a renewal reaches the server. */
+    /**
+     * Absolute paths. The files stay where they are, and links stay unresolved, so that a renewal reaches the server.
+     */
     record GivenCertificate(Path certificate, Path key) {}
 
     boolean isCluster() {

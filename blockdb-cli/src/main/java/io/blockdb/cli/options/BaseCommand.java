@@ -47,8 +47,9 @@ public abstract class BaseCommand implements Callable<Integer> {
     }
 
     /**
-     * Adds the option {@code --output}, if there are formats. It is not an annotated field, because each command accepts different
-     * formats. Its type is text, so that {@link #format} can list the accepted formats in its error message.
+     * Adds the option {@code --output}, if there are formats. It is not an annotated field, because each command
+     * accepts different formats. Its type is text, so that {@link #format} can list the accepted formats in its error
+     * message.
      */
     public final void addOutputOption(CommandSpec own) {
         if (formats().isEmpty()) {

@@ -31,7 +31,9 @@ public final class Confirmation {
 
     private Confirmation() {}
 
-    /** Whether {@link #askOrContinue} can be used: standard input and output are terminals, and no script is running. */
+    /**
+     * Whether {@link #askOrContinue} can be used: standard input and output are terminals, and no script is running.
+     */
     public static boolean canAsk(CliSession session) {
         return session.shared() == null
                 ? session.streams().inIsTerminal() && session.streams().outIsTerminal()
@@ -54,8 +56,8 @@ public final class Confirmation {
     }
 
     /**
-     * It polls, because a blocked read could not be abandoned, and would stop a background job. End of input is not an answer:
-     * a script that runs the command on a pseudo-terminal sends it when its own input is closed.
+     * It polls, because a blocked read could not be abandoned, and would stop a background job. End of input is not an
+     * answer: a script that runs the command on a pseudo-terminal sends it when its own input is closed.
      */
     private static @Nullable String answer(CliSession session, String prompt, Instant deadline) throws IOException {
         InputStream in = session.streams().in();

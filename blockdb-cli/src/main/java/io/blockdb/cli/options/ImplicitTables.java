@@ -18,8 +18,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reports the tables that writes create implicitly. Values in such a table cannot be erased, so a misspelt name must not go
- * unnoticed. Tables are never dropped, so the database is consulted only for a name that this session has not seen.
+ * Reports the tables that writes create implicitly. Values in such a table cannot be erased, so a misspelt name must
+ * not go unnoticed. Tables are never dropped, so the database is consulted only for a name that this session has not
+ * seen.
  *
  * <p>Threading: one thread at a time.
  */

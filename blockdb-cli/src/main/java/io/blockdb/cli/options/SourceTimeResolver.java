@@ -8,8 +8,8 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParseResult;
 
 /**
- * Replaces each {@code source:TIME} of a command line by a height or a cut, before the command runs. So every option that
- * takes a moment takes this form, and no command has to know it.
+ * Replaces each {@code source:TIME} of a command line by a height or a cut, before the command runs. So every option
+ * that takes a moment takes this form, and no command has to know it.
  */
 public final class SourceTimeResolver {
 

@@ -10,8 +10,8 @@ import java.util.regex.Pattern;
 /**
  * Writes lines of comma-separated values (RFC 4180) in UTF-8.
  *
- * <p>For spreadsheets it begins with a byte-order mark, because they assume another encoding without one, and ends lines with a
- * carriage return too. What looks like a formula gets an apostrophe before it.
+ * <p>For spreadsheets it begins with a byte-order mark, because they assume another encoding without one, and ends
+ * lines with a carriage return too. What looks like a formula gets an apostrophe before it.
  *
  * <p>Threading: one thread at a time.
  */

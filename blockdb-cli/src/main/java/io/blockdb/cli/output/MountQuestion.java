@@ -1,6 +1,9 @@
 package io.blockdb.cli.output;
 
-/** The engine asks whether the volume of an empty {@code ledger/} is mounted. That question comes before all other advice. */
+/**
+ * The engine asks whether the volume of an empty {@code ledger/} is mounted. That question comes before all other
+ * advice.
+ */
 public final class MountQuestion {
     private MountQuestion() {}
 

@@ -10,8 +10,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Escapes the control characters in rows of CSV and TSV, so that no value can give commands to a terminal. Tabs and the ends of lines
- * stay. Each write must be whole characters of UTF-8.
+ * Escapes the control characters in rows of CSV and TSV, so that no value can give commands to a terminal. Tabs and the
+ * ends of lines stay. Each write must be whole characters of UTF-8.
  */
 public final class PrintableLines extends FilterOutputStream {
     /** A carriage return is harmless only before a line feed. Elsewhere it lets a value overwrite its row. */

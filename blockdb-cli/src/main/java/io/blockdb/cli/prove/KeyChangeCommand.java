@@ -174,8 +174,8 @@ abstract class KeyChangeCommand extends BaseCommand {
     }
 
     /**
-     * The shards to rotate, once none is likely to fail. Verifiers need the new list of keys as soon as one key is retired, and
-     * that list needs every shard. Preparing a key takes all steps of a rotation but the last.
+     * The shards to rotate, once none is likely to fail. Verifiers need the new list of keys as soon as one key is
+     * retired, and that list needs every shard. Preparing a key takes all steps of a rotation but the last.
      */
     private List<Target> readyToRotate(List<DatabaseProvider> all, List<Target> targets) throws IOException {
         for (int shard = 0; shard < all.size(); shard++) {

@@ -101,7 +101,9 @@ public final class KeyListCommand extends BaseCommand {
         return ExitCode.DONE;
     }
 
-    /** The ledger knows neither when a key was stolen, nor whether 'key prepare' or 'key rotate' has made its successor. */
+    /**
+     * The ledger knows neither when a key was stolen, nor whether 'key prepare' or 'key rotate' has made its successor.
+     */
     private void warnOfPreparedKeys(List<LedgerKey> keys, List<LedgerKey> reported, Set<String> recorded) {
         List<String> successors = keys.stream()
                 .filter(key -> !isStolen(key) && !recorded.contains(key.key().keyId()))
@@ -123,7 +125,9 @@ public final class KeyListCommand extends BaseCommand {
                 && key.height() < old.retiredAtHeight();
     }
 
-    /** Tries to record a theft, and says how that has ended. Verifiers need the list at once, so a failure is no error. */
+    /**
+     * Tries to record a theft, and says how that has ended. Verifiers need the list at once, so a failure is no error.
+     */
     private String record(LedgerKey key, @Nullable Checkpoint kept) throws IOException {
         Path directory = database().directory();
         if (directory != null && Files.exists(DataDirectory.backupMarkIn(directory))) {

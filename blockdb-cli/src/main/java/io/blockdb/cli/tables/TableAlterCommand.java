@@ -22,7 +22,9 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code table alter}: changes the rule of a table, whether and when values can be erased, and whether it is proved. */
+/**
+ * {@code table alter}: changes the rule of a table, whether and when values can be erased, and whether it is proved.
+ */
 @Command(
         name = "alter",
         description = "Change a table's constraint, erasure, retention or state proof settings.",

@@ -44,8 +44,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A database for {@code --verified} and {@code --proved}. It chooses the keys that count, remembers them after a verdict, and
- * prints verdicts and failures. {@link TrustedDatabase} does all checks.
+ * A database for {@code --verified} and {@code --proved}. It chooses the keys that count, remembers them after a
+ * verdict, and prints verdicts and failures. {@link TrustedDatabase} does all checks.
  *
  * <p>Threading: one thread; for one command.
  */

@@ -13,7 +13,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 
-/** Compares the definitions of the shards in a directory. Its replicas may end at different moments, which is no damage. */
+/**
+ * Compares the definitions of the shards in a directory. Its replicas may end at different moments, which is no damage.
+ */
 final class ShardDefinitionCheck {
     private ShardDefinitionCheck() {}
 

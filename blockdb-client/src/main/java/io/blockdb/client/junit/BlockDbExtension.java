@@ -9,8 +9,8 @@ import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
 
 /**
- * Gives each test that has a parameter of type {@link BlockDbClient} or {@link TestServer} an empty server of its own. If a
- * {@code BeforeAll} method or the constructor has such a parameter, the tests of the class share that server.
+ * Gives each test that has a parameter of type {@link BlockDbClient} or {@link TestServer} an empty server of its own.
+ * If a {@code BeforeAll} method or the constructor has such a parameter, the tests of the class share that server.
  */
 public final class BlockDbExtension implements ParameterResolver, AfterEachCallback, AfterAllCallback {
     private static final ExtensionContext.Namespace SERVERS = ExtensionContext.Namespace.create(BlockDbExtension.class);

@@ -11,8 +11,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * A hash of each column of a row, with which a relay finds out whether the ledger has that row. Sending the values would bring
- * erased ones back. A short value can be guessed from its hash, so the ledger never gets one.
+ * A hash of each column of a row, with which a relay finds out whether the ledger has that row. Sending the values
+ * would bring erased ones back. A short value can be guessed from its hash, so the ledger never gets one.
  *
  * @param byColumn as docs/internals/formats.md defines them
  */
@@ -34,7 +34,10 @@ public record ColumnHashes(Map<String, String> byColumn) {
         return of(JsonText.fields(value));
     }
 
-    /** Whether a column has the same hash in two records, but another text. A comparison of the records shows that as a change. */
+    /**
+     * Whether a column has the same hash in two records, but another text. A comparison of the records shows that as a
+     * change.
+     */
     public static boolean differInFormat(byte[] first, byte[] second) {
         Map<String, String> others = JsonText.fields(second);
         return JsonText.fields(first).entrySet().stream().anyMatch(field -> {

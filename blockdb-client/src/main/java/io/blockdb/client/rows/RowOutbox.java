@@ -10,8 +10,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An outbox for changes of SQL rows. Its relay compares each row from before a change with the ledger, and records a gap if they
- * differ. Each method fails with a {@code LedgerException}.
+ * An outbox for changes of SQL rows. Its relay compares each row from before a change with the ledger, and records a
+ * gap if they differ. Each method fails with a {@code LedgerException}.
  *
  * <p>Threading: any thread.
  */
@@ -24,7 +24,10 @@ public interface RowOutbox {
     /** Creates the outbox's missing tables in the source. It does not ask the ledger. */
     void createSourceTables();
 
-    /** Creates the missing ones of these tables and of the relay's own in the ledger. It refuses a table that cannot hold rows. */
+    /**
+     * Creates the missing ones of these tables and of the relay's own in the ledger. It refuses a table that cannot
+     * hold rows.
+     */
     void createLedgerTables(List<String> tables);
 
     /** Whether the ledger has got a {@linkplain #addComparison comparison} of a table. */
@@ -33,17 +36,23 @@ public interface RowOutbox {
     /** The present user of the calling thread. */
     Author author();
 
-    /** Inserts changes as the last step of their transaction. Many become several outbox rows, and so several batches. */
+    /**
+     * Inserts changes as the last step of their transaction. Many become several outbox rows, and so several batches.
+     */
     void add(Connection connection, Author author, List<RowChange> changes);
 
     /**
-     * Inserts the statement that all rows of these tables were compared with their records. The differences must have been relayed.
+     * Inserts the statement that all rows of these tables were compared with their records. The differences must have
+     * been relayed.
      *
      * @param since when the comparison began
      */
     void addComparison(List<String> tables, Instant since);
 
-    /** Runs and commits a transaction with READ COMMITTED on a connection of its own. A failure names it with {@code what}. */
+    /**
+     * Runs and commits a transaction with READ COMMITTED on a connection of its own. A failure names it with
+     * {@code what}.
+     */
     <T> T transact(String what, Work<T> work);
 
     /** Returns once the rows that are committed now have been relayed. It calls {@code pause} between its queries. */

@@ -14,8 +14,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Proved gets that accept a state of some age. Now and then one of them reads the present. The others demand a state that
- * is at least as new as that one, so they need no new signature. This machine measures the age, not the server.
+ * Proved gets that accept a state of some age. Now and then one of them reads the present. The others demand a state
+ * that is at least as new as that one, so they need no new signature. This machine measures the age, not the server.
  *
  * <p>Threading: any thread.
  */

@@ -21,8 +21,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What verified and proved reads share: which revisions are rows, why a value is missing, and the verdict. A read that has
- * failed stays failed.
+ * What verified and proved reads share: which revisions are rows, why a value is missing, and the verdict. A read that
+ * has failed stays failed.
  *
  * <p>Threading: one thread at a time.
  */
@@ -68,7 +68,9 @@ public abstract sealed class CheckedRead implements Answer permits ReceiptRead, 
         }
     }
 
-    /** Fetches and checks a part of the answer, and hands its revisions to {@link #add}. Returns whether more follows. */
+    /**
+     * Fetches and checks a part of the answer, and hands its revisions to {@link #add}. Returns whether more follows.
+     */
     abstract boolean fetch();
 
     /** The evidence that was checked last, for an exception. */

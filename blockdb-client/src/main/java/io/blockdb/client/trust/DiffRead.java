@@ -41,7 +41,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Derives the changes between two moments from receipts. The source's list, or a proof of state, says which ones to fetch.
+ * Derives the changes between two moments from receipts. The source's list, or a proof of state, says which ones to
+ * fetch.
  *
  * <p>Threading: one thread; used once.
  */
@@ -231,7 +232,10 @@ public final class DiffRead {
         return sequences.tailSet(0L, true);
     }
 
-    /** Hands on all records. The proved list of the second moment has the newest revision of each key, also of a deleted one. */
+    /**
+     * Hands on all records. The proved list of the second moment has the newest revision of each key, also of a deleted
+     * one.
+     */
     public Verdict proved(Consumer<RecordChange> changes) {
         findings.leavesOpen(Caveat.ERASURES);
         findings.demandTimes();

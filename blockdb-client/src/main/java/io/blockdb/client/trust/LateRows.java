@@ -19,8 +19,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * The revisions that late transactions add to a proved answer. Such a transaction is committed inside a cut of shards, and
- * writes its entries after it, so the pages of the cut lack them.
+ * The revisions that late transactions add to a proved answer. Such a transaction is committed inside a cut of shards,
+ * and writes its entries after it, so the pages of the cut lack them.
  *
  * <p>Threading: one thread at a time.
  */

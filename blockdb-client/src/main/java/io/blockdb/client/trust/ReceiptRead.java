@@ -24,8 +24,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A verified read: each row comes from its receipt. The source's listing is not trusted: it only brings the receipts, or says
- * which ones to fetch.
+ * A verified read: each row comes from its receipt. The source's listing is not trusted: it only brings the receipts,
+ * or says which ones to fetch.
  *
  * <p>Threading: one thread at a time.
  */
@@ -37,7 +37,10 @@ public final class ReceiptRead extends CheckedRead {
     private final ReadMoment moment;
     private final Deque<Hint> hints = new ArrayDeque<>();
 
-    /** For each ledger, the checkpoint that was remembered when the current page was requested. Its receipts must not be older. */
+    /**
+     * For each ledger, the checkpoint that was remembered when the current page was requested. Its receipts must not be
+     * older.
+     */
     private final Map<LedgerId, Checkpoint> beforePage = new HashMap<>();
 
     /** Whether the signature of the member that answers has turned out to be insufficient. */
@@ -194,8 +197,8 @@ public final class ReceiptRead extends CheckedRead {
     }
 
     /**
-     * A listed receipt that is stale or lacks signatures is requested again by itself, which can remedy both. So is that of an
-     * erasable value, because the value may have been erased since the page arrived.
+     * A listed receipt that is stale or lacks signatures is requested again by itself, which can remedy both. So is
+     * that of an erasable value, because the value may have been erased since the page arrived.
      */
     private ProvedReceipt receiptOf(Hint hint) {
         Receipt sent = hint.receipt();

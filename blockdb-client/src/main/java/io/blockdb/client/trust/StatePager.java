@@ -47,7 +47,8 @@ public final class StatePager implements Iterator<ProvedPage> {
 
     /**
      * @param heights the last block of each ledger; empty if the question decides
-     * @param aged whether {@link StateQuestion#atLeast()} replaces the floor, so that the server may answer from an older root
+     * @param aged whether {@link StateQuestion#atLeast()} replaces the floor, so that the server may answer from an
+     *     older root
      */
     StatePager(TrustedDatabase trusted, StateQuestion question, Map<LedgerId, Long> heights, boolean aged) {
         this.aged = aged;

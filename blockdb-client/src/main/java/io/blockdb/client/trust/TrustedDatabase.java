@@ -158,7 +158,9 @@ public final class TrustedDatabase {
         return known;
     }
 
-    /** The layout must be in the remembered history of shard 0. Otherwise new ledgers could replace the other shards. */
+    /**
+     * The layout must be in the remembered history of shard 0. Otherwise new ledgers could replace the other shards.
+     */
     private Ledgers learn(UntrustedEvidenceSource from) {
         Receipt receipt = from.layout();
         if (receipt == null) {
@@ -241,7 +243,10 @@ public final class TrustedDatabase {
         };
     }
 
-    /** The member that answers signs alone, perhaps with a key that is not trusted. If that is too little, all are asked. */
+    /**
+     * The member that answers signs alone, perhaps with a key that is not trusted. If that is too little, all are
+     * asked.
+     */
     <T extends @Nullable Object> T cosignedIfNeeded(Function<UntrustedEvidenceSource, T> proof) {
         if (given.threshold() > 1) {
             return proof.apply(source.cosigned());
@@ -276,7 +281,9 @@ public final class TrustedDatabase {
         return newest(id, 0);
     }
 
-    /** Like {@link #newest(LedgerId)}. It has at least some blocks, unless the source says that the ledger has fewer. */
+    /**
+     * Like {@link #newest(LedgerId)}. It has at least some blocks, unless the source says that the ledger has fewer.
+     */
     Checkpoint newest(LedgerId id, long atLeast) {
         return cosignedIfNeeded(from -> ledger(id, from).newest(atLeast));
     }
@@ -379,8 +386,8 @@ public final class TrustedDatabase {
     // ---- Receipts
 
     /**
-     * The checked receipt of an entry of a key. Null if the source says that there is none, and its ledger has reached the
-     * floor.
+     * The checked receipt of an entry of a key. Null if the source says that there is none, and its ledger has reached
+     * the floor.
      *
      * @param sequence null for the newest entry
      */
@@ -412,7 +419,9 @@ public final class TrustedDatabase {
         return proved;
     }
 
-    /** The sequence of the erasure that explains why the receipt of a put has no value. Fails if the source shows none. */
+    /**
+     * The sequence of the erasure that explains why the receipt of a put has no value. Fails if the source shows none.
+     */
     public long requireErasure(ProvedReceipt put) {
         ProvedEntry entry = put.entry();
         ProvedEntry erasure = CheckedRead.isSalted(put.receipt().entry())

@@ -23,8 +23,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Supplies evidence, and hints at which evidence to fetch: a server or a directory. Nothing that it returns is believed. A
- * null ledger is the only one, shard 0, or the shard of the key. Failures are unchecked exceptions.
+ * Supplies evidence, and hints at which evidence to fetch: a server or a directory. Nothing that it returns is
+ * believed. A null ledger is the only one, shard 0, or the shard of the key. Failures are unchecked exceptions.
  */
 public interface UntrustedEvidenceSource {
     /**
@@ -117,7 +117,9 @@ public interface UntrustedEvidenceSource {
             @Nullable String cursor,
             @Nullable Integer limit);
 
-    /** Like {@link #scan}. A source for which that saves requests adds the receipts; a server of release 0.5.0 does not. */
+    /**
+     * Like {@link #scan}. A source for which that saves requests adds the receipts; a server of release 0.5.0 does not.
+     */
     default Hints scanWithReceipts(
             @Nullable LedgerId ledger, TableName table, KeyRange range, AsOf asOf, @Nullable String cursor) {
         return scan(ledger, table, range, asOf, cursor, null);

@@ -49,7 +49,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One verified batch or transaction. It is created before anything is sent, and compares the evidence with what was sent.
+ * One verified batch or transaction. It is created before anything is sent, and compares the evidence with what was
+ * sent.
  *
  * <p>Threading: one thread at a time.
  */
@@ -78,7 +79,9 @@ public final class WriteCheck {
         trusted.requireProvedWrites();
     }
 
-    /** The id of a batch that nobody can guess. Only this write can have it, so no earlier write passes in its place. */
+    /**
+     * The id of a batch that nobody can guess. Only this write can have it, so no earlier write passes in its place.
+     */
     public static String newRequestId() {
         return random(16);
     }
@@ -114,7 +117,9 @@ public final class WriteCheck {
         }
     }
 
-    /** Adds the ids of the trusted keys to a write or a begin. The server refuses it if they cannot verify the write. */
+    /**
+     * Adds the ids of the trusted keys to a write or a begin. The server refuses it if they cannot verify the write.
+     */
     public <T> ApiCall<T> withKeys(ApiCall<T> call) {
         Keyring keys = trusted.keys();
         List<String> ids = keys.currentKeys().stream().map(VerifierKey::keyId).toList();
@@ -271,7 +276,8 @@ public final class WriteCheck {
     }
 
     /**
-     * A transaction writes nothing for an absent key that it puts and then deletes. Only a proof of state shows it absent.
+     * A transaction writes nothing for an absent key that it puts and then deletes. Only a proof of state shows it
+     * absent.
      *
      * @param outcome that of the transaction in the ledger of the key; null if it has none
      */

@@ -64,7 +64,9 @@ public final class ApiConnection {
         }
     }
 
-    /** Takes the answer to a write, and the leader that it names. Asks the other servers for their names if it is time. */
+    /**
+     * Takes the answer to a write, and the leader that it names. Asks the other servers for their names if it is time.
+     */
     void written(URI server, @Nullable String leader) {
         if (!shouldSearchForLeader(server, leader)) {
             return;

@@ -62,8 +62,8 @@ public final class ApiRequest {
     }
 
     /**
-     * Appends a key to the path, and names its table. If a proxy could change the key, {@code _key} repeats it. A server of
-     * 0.3.0 ignores that parameter, so the caller must still compare the key of the answer.
+     * Appends a key to the path, and names its table. If a proxy could change the key, {@code _key} repeats it. A
+     * server of 0.3.0 ignores that parameter, so the caller must still compare the key of the answer.
      */
     ApiRequest key(TableName table, byte[] key) {
         if (hasAdjacentSlashes(key)) {

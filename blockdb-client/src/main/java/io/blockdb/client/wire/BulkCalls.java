@@ -11,7 +11,9 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Calls that save round trips. A server may do only the first part of one. The result is empty if it lacks the route. */
+/**
+ * Calls that save round trips. A server may do only the first part of one. The result is empty if it lacks the route.
+ */
 public final class BulkCalls {
 
     private BulkCalls() {}
@@ -22,7 +24,10 @@ public final class BulkCalls {
     /** The entries of the first {@code count} keys. An absent key has none. */
     public record Found(List<Entry> entries, int count) {}
 
-    /** Writes batches in order, and returns where each written one begins. A condition must keep the first from being repeated. */
+    /**
+     * Writes batches in order, and returns where each written one begins. A condition must keep the first from being
+     * repeated.
+     */
     public static ApiCall<Optional<List<Long>>> batches(List<Batch> batches) {
         ApiRequest request = ApiRequest.post("/api/v1/batches", ApiRequest.Idempotency.SAFE_WRITE, json -> {
             json.writeArrayFieldStart("batches");

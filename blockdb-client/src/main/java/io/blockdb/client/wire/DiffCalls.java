@@ -29,7 +29,10 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** The calls that list changes and activity. The position of a query for changes, and that of its page, is the server's cursor in UTF-8. */
+/**
+ * The calls that list changes and activity. The position of a query for changes, and that of its page, is the server's
+ * cursor in UTF-8.
+ */
 public final class DiffCalls {
     private static final String NO_PROGRESS =
             "the listing makes no progress: the server returned the same cursor again";
@@ -84,7 +87,10 @@ public final class DiffCalls {
         return activity(asked, to, usualLength, "cursor");
     }
 
-    /** As {@link #activity}. A server of 0.4.0 or older refuses the cursor, because it would follow it out of the period. */
+    /**
+     * As {@link #activity}. A server of 0.4.0 or older refuses the cursor, because it would follow it out of the
+     * period.
+     */
     public static ApiCall<ActivityResult> untrustedActivity(ActivityRequest asked) {
         return activity(asked, asked.to(), false, PagedQuery.UNTRUSTED_CURSOR);
     }

@@ -24,7 +24,9 @@ public record ErasureList(@Nullable LedgerId ledger, boolean pendingOnly) {
      */
     public record Page(List<Erasure> erasures, @Nullable String cursor) {}
 
-    /** The first page. Empty if the server has no pages, as up to release 0.3.0: ask for the {@link #whole} list then. */
+    /**
+     * The first page. Empty if the server has no pages, as up to release 0.3.0: ask for the {@link #whole} list then.
+     */
     public ApiCall<Optional<Page>> first() {
         return call(LIMIT, null).orEmpty(ErrorCode.INVALID);
     }

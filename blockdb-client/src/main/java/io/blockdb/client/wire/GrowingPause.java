@@ -4,8 +4,8 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The pause before the next attempt. It doubles each time, up to two seconds. Half of it is random, so that clients which
- * failed together do not return together. It is never shorter than the server asks for.
+ * The pause before the next attempt. It doubles each time, up to two seconds. Half of it is random, so that clients
+ * which failed together do not return together. It is never shorter than the server asks for.
  *
  * <p>Threading: one thread at a time.
  */

@@ -131,8 +131,8 @@ public final class HttpSocket {
     /**
      * Sends a request whose answer may never end, and waits until the answer begins.
      *
-     * @return the whole answer if it is not the stream that the request accepts. Otherwise null, and {@link #readStream}
-     *     reads the body
+     * @return the whole answer if it is not the stream that the request accepts. Otherwise null, and
+     *     {@link #readStream} reads the body
      */
     public @Nullable ApiResponse beginStream(ApiRequest request, @Nullable String token) throws IOException {
         write(request, token);

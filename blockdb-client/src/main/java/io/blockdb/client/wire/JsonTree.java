@@ -84,7 +84,10 @@ public final class JsonTree {
         return found;
     }
 
-    /** As {@link #extract(byte[], String)}, for each object in the array that the field {@code array} has. The keys are the indexes. */
+    /**
+     * As {@link #extract(byte[], String)}, for each object in the array that the field {@code array} has. The keys are
+     * the indexes.
+     */
     static Map<Integer, byte[]> extractFromItems(byte[] utf8, String array, String name) throws IOException {
         Map<Integer, byte[]> found = new HashMap<>();
         try (JsonParser parser = FACTORY.createParser(utf8)) {

@@ -80,12 +80,16 @@ public record ProofCalls(@Nullable LedgerId ledger, boolean cosigned, Wanted wan
         return state(question, limit, 0);
     }
 
-    /** Like {@link #state(StateQuestion, int)}. Accepts any state of {@code atLeast} blocks or more, unless that is 0. */
+    /**
+     * Like {@link #state(StateQuestion, int)}. Accepts any state of {@code atLeast} blocks or more, unless that is 0.
+     */
     public ApiCall<StateProof> state(StateQuestion question, int limit, long atLeast) {
         return signed(stateRequest(question, limit, atLeast), StateProof::parse);
     }
 
-    /** Like {@link #state(StateQuestion, int, long)}, for one key. A server of release 0.4.0 never answers with a tail. */
+    /**
+     * Like {@link #state(StateQuestion, int, long)}, for one key. A server of release 0.4.0 never answers with a tail.
+     */
     public ApiCall<TailedProof> stateWithTail(StateQuestion question, long atLeast, TailedProof.Known known) {
         return signed(stateRequest(question, 1, atLeast).with("_tail", known.toString()), TailedProof::parse);
     }

@@ -17,8 +17,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Opens the sockets of waiting calls, and keeps them between calls. It closes those that stay idle, so a client that nobody
- * closes leaves nothing open.
+ * Opens the sockets of waiting calls, and keeps them between calls. It closes those that stay idle, so a client that
+ * nobody closes leaves nothing open.
  *
  * <p>Threading: any thread.
  */

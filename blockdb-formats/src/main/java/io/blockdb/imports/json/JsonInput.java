@@ -60,7 +60,10 @@ public final class JsonInput implements Closeable {
         this.buffer = new byte[READ_SIZE];
     }
 
-    /** Reads the valid JSON {@code text[from, to)} in place, with objects of any length. Offsets are indexes of the array. */
+    /**
+     * Reads the valid JSON {@code text[from, to)} in place, with objects of any length. Offsets are indexes of the
+     * array.
+     */
     public JsonInput(byte[] text, int from, int to) {
         this.in = InputStream.nullInputStream();
         this.lineMax = Integer.MAX_VALUE;

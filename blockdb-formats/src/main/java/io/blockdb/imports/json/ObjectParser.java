@@ -26,7 +26,9 @@ public final class ObjectParser {
     /** For a file of the user, with objects of any size. */
     public static final ObjectParser OF_FILES = new ObjectParser(-1);
 
-    /** For a server. It limits the names, values and brackets of a line, and so the memory that finds duplicate fields. */
+    /**
+     * For a server. It limits the names, values and brackets of a line, and so the memory that finds duplicate fields.
+     */
     public static final ObjectParser BOUNDED = new ObjectParser(100_000);
 
     private final JsonFactory json;

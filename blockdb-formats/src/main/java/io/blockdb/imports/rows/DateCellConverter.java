@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Converts dates to ISO 8601. A time of day after the date is kept.
  *
- * <p>It does not hand the user's format to {@link DateTimeFormatter}. There, {@code DD}, {@code mm} and {@code YYYY} are
- * the day of the year, the minute and the year of the week, which nobody means.
+ * <p>It does not hand the user's format to {@link DateTimeFormatter}. There, {@code DD}, {@code mm} and {@code YYYY}
+ * are the day of the year, the minute and the year of the week, which nobody means.
  *
  * <p>Threading: immutable.
  */

@@ -283,7 +283,9 @@ public final class DialectDetector {
         return !rows.isEmpty() && rows.stream().allMatch(row -> row.cells().size() == width);
     }
 
-    /** The rows without the shorter ones at the end, which may be a footer, and without separators after their cells. */
+    /**
+     * The rows without the shorter ones at the end, which may be a footer, and without separators after their cells.
+     */
     private static List<Row> records(List<Row> rows, int width) {
         int end = rows.size();
         while (end > 0 && rows.get(end - 1).cells().size() < width) {

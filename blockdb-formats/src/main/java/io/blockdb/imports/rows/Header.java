@@ -50,9 +50,9 @@ public record Header(
     }
 
     /**
-     * Allows for separators at the end of the rows. An unquoted separator in a cell looks the same if the last column is
-     * empty, but it moves cells to other columns. So if that column can be empty, a row may have only as many fields as
-     * most rows have.
+     * Allows for separators at the end of the rows. An unquoted separator in a cell looks the same if the last column
+     * is empty, but it moves cells to other columns. So if that column can be empty, a row may have only as many fields
+     * as most rows have.
      *
      * @param body the first rows after the header
      */

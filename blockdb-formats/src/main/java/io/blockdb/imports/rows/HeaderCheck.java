@@ -7,8 +7,8 @@ import java.util.Locale;
 import java.util.Set;
 
 /**
- * Decides whether the first row is a header, if no option names one of its columns. A record that is taken for the header
- * would be lost, so the file must show that the row is one.
+ * Decides whether the first row is a header, if no option names one of its columns. A record that is taken for the
+ * header would be lost, so the file must show that the row is one.
  */
 final class HeaderCheck {
     /** Words that are frequent in the names of columns, and rare in records. */

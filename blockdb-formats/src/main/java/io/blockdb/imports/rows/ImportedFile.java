@@ -375,8 +375,8 @@ public final class ImportedFile {
     }
 
     /**
-     * Reads JSON objects with any fields. The key is made of some fields. The value is one field, or the whole object as it
-     * is written.
+     * Reads JSON objects with any fields. The key is made of some fields. The value is one field, or the whole object
+     * as it is written.
      *
      * <p>Threading: one thread at a time.
      */

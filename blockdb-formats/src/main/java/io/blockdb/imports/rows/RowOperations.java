@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  * The rows after the header of a CSV or TSV file. Blank rows, repeated headers, totals and footers become an
  * {@link SkippedLine}.
  *
- * <p>Only the end of the input shows which rows are the footer. So rows that may belong to it are held back, and a blank
- * row can overtake them.
+ * <p>Only the end of the input shows which rows are the footer. So rows that may belong to it are held back, and a
+ * blank row can overtake them.
  */
 final class RowOperations implements OperationInput {
     /** The most rows of a footer. */

@@ -8,8 +8,8 @@ import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
 /**
- * Finds totals in any language by their shape. Such a row lacks a field that all records have, and one of its amounts is
- * the sum of the records above: of all, or of those since the last total or header.
+ * Finds totals in any language by their shape. Such a row lacks a field that all records have, and one of its amounts
+ * is the sum of the records above: of all, or of those since the last total or header.
  *
  * <p>Threading: one thread at a time.
  */
@@ -107,7 +107,9 @@ final class SumRowDetector {
         return column -> column < row.size() ? row.get(column) : "";
     }
 
-    /** Whether most cells of a column are numbers, and these do not count the rows: 3 follows 1 and 2, and is no total. */
+    /**
+     * Whether most cells of a column are numbers, and these do not count the rows: 3 follows 1 and 2, and is no total.
+     */
     private static boolean areAmounts(List<String> cells) {
         List<String> numbers =
                 cells.stream().filter(NumberCellConverter::isNumber).toList();
@@ -126,8 +128,8 @@ final class SumRowDetector {
     }
 
     /**
-     * Takes the next row. Returns {@code TOTAL} if a word names it so, {@code SUM} if only its shape does, or else {@code
-     * RECORD}.
+     * Takes the next row. Returns {@code TOTAL} if a word names it so, {@code SUM} if only its shape does, or else
+     * {@code RECORD}.
      *
      * @param total whether it is already known to be a total
      */

@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Checks the border between the titles of a file and its table, if the user has not named the header's line. Records that pass for
- * titles would be lost. A title that passes for the header would give each cell a wrong name.
+ * Checks the border between the titles of a file and its table, if the user has not named the header's line. Records
+ * that pass for titles would be lost. A title that passes for the header would give each cell a wrong name.
  */
 final class TitleCheck {
     /** Banks write titles as a name and a value, and up to this many of them look alike. */
@@ -50,7 +50,10 @@ final class TitleCheck {
         }
     }
 
-    /** Whether many rows have cells of the same kinds, or two wide ones with figures follow a row that can be their header. */
+    /**
+     * Whether many rows have cells of the same kinds, or two wide ones with figures follow a row that can be their
+     * header.
+     */
     private static boolean areTable(List<Row> titles) {
         Map<List<Kind>, Integer> alike = new HashMap<>();
         for (int i = 0; i < titles.size(); i++) {

@@ -16,7 +16,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The number format of a cell. A workbook stores dates, times and many ids as numbers, and only the format tells them apart.
+ * The number format of a cell. A workbook stores dates, times and many ids as numbers, and only the format tells them
+ * apart.
  *
  * @param pattern the places of an id such as {@code 000-00}, or a zero for each decimal place of an amount
  * @param currency the one that an amount is shown in; empty if there is none

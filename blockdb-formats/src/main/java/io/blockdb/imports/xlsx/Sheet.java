@@ -26,8 +26,8 @@ import java.util.zip.InflaterInputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The cells of a sheet as TSV with escapes, so that an import finds its header and its totals as in any other table. Line n
- * is row n. The text is kept compressed, with one byte for the kind of each cell.
+ * The cells of a sheet as TSV with escapes, so that an import finds its header and its totals as in any other table.
+ * Line n is row n. The text is kept compressed, with one byte for the kind of each cell.
  *
  * <p>Threading: filled by one thread, and immutable after {@link #finish}.
  */

@@ -29,8 +29,8 @@ import org.apache.commons.io.input.BoundedInputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An Excel workbook: a zip archive of XML files. Its methods throw a {@link UsageException} if it is damaged, and fail with
- * {@link ErrorCode#TOO_LARGE} beyond its {@link Limits}.
+ * An Excel workbook: a zip archive of XML files. Its methods throw a {@link UsageException} if it is damaged, and fail
+ * with {@link ErrorCode#TOO_LARGE} beyond its {@link Limits}.
  *
  * <p>Threading: one thread at a time.
  */
@@ -183,7 +183,9 @@ public final class Workbook implements Closeable {
         return String.join("/", names);
     }
 
-    /** The most memory that the archive's directory takes. An entry has an object for each 4 bytes of its extra fields. */
+    /**
+     * The most memory that the archive's directory takes. An entry has an object for each 4 bytes of its extra fields.
+     */
     private static long directoryMemory(byte[] file) {
         long bytes = 0;
         for (int i = 0; i + 34 < file.length; i++) {

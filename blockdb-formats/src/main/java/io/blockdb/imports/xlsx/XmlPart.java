@@ -16,7 +16,8 @@ import javax.xml.stream.XMLStreamException;
 import javax.xml.stream.XMLStreamReader;
 
 /**
- * One XML file of a workbook, element by element. It limits all that the parser keeps: a token, the depth and the names.
+ * One XML file of a workbook, element by element. It limits all that the parser keeps: a token, the depth and the
+ * names.
  *
  * <p>Threading: one thread at a time.
  */

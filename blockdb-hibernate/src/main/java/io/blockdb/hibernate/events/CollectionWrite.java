@@ -8,8 +8,8 @@ import org.hibernate.collection.spi.PersistentCollection;
 import org.hibernate.persister.collection.CollectionPersister;
 
 /**
- * The rows that Hibernate is about to write for one collection. It asks the collection the same questions as Hibernate's actions
- * do. A <i>member</i> is an index or an element, as {@link CollectionTable#isByIndex} says.
+ * The rows that Hibernate is about to write for one collection. It asks the collection the same questions as
+ * Hibernate's actions do. A <i>member</i> is an index or an element, as {@link CollectionTable#isByIndex} says.
  *
  * @param changed the members whose rows are updated or deleted
  * @param inserted the members that get a row, or whose row gets new values

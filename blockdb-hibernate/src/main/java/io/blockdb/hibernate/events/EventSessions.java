@@ -4,7 +4,10 @@ import java.lang.reflect.Method;
 import org.hibernate.engine.spi.SharedSessionContractImplementor;
 import org.jspecify.annotations.Nullable;
 
-/** Gets the session of an event. The method for that has changed its return type in Hibernate 7, so no direct call suits both versions. */
+/**
+ * Gets the session of an event. The method for that has changed its return type in Hibernate 7, so no direct call suits
+ * both versions.
+ */
 final class EventSessions {
     private static final ClassValue<Method> GETTERS = new ClassValue<>() {
         @Override

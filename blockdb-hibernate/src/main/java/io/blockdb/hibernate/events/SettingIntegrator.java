@@ -8,8 +8,8 @@ import org.hibernate.integrator.spi.Integrator;
 import org.hibernate.service.spi.SessionFactoryServiceRegistry;
 
 /**
- * Hibernate finds this class on the class path, and calls it while it builds any session factory. So the listeners are there before
- * anybody can write. It does nothing unless the factory's settings have a {@link Recorder}.
+ * Hibernate finds this class on the class path, and calls it while it builds any session factory. So the listeners are
+ * there before anybody can write. It does nothing unless the factory's settings have a {@link Recorder}.
  */
 public final class SettingIntegrator implements Integrator {
     /** The name of that setting. */

@@ -20,8 +20,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rows of a collection's table that a transaction writes, if each owner has one record. The caller locks the owner, which keeps
- * other sessions away. It does not stop an insert in SQL, so the rows are also counted.
+ * The rows of a collection's table that a transaction writes, if each owner has one record. The caller locks the owner,
+ * which keeps other sessions away. It does not stop an insert in SQL, so the rows are also counted.
  */
 final class TouchedOwners {
     private final RecordedTable table;
@@ -35,7 +35,10 @@ final class TouchedOwners {
     private final class OwnerRows {
         private final Selector owner;
 
-        /** The rows that the transaction saw before its first write, perhaps in an old snapshot. Null if it has locked them at once. */
+        /**
+         * The rows that the transaction saw before its first write, perhaps in an old snapshot. Null if it has locked
+         * them at once.
+         */
         private @Nullable List<Row> seen;
 
         /** The rows without the transaction's writes. Null until they are locked. */
@@ -51,8 +54,8 @@ final class TouchedOwners {
         }
 
         /**
-         * While Hibernate only inserts, the lock is put off. InnoDB would lock the space between two owners' rows, and two transactions
-         * that both insert there would deadlock.
+         * While Hibernate only inserts, the lock is put off. InnoDB would lock the space between two owners' rows, and
+         * two transactions that both insert there would deadlock.
          */
         void beforeWrite(CollectionWrite write) throws SQLException {
             if (before == null && !write.onlyInserts()) {

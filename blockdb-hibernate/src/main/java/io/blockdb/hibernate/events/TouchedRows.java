@@ -27,12 +27,18 @@ final class TouchedRows {
     /** The first reading of each record; empty if the transaction has inserted the row. */
     private final Map<String, Optional<ColumnHashes>> before = new LinkedHashMap<>();
 
-    /** What the last reading selects: only rows that the transaction has locked or inserts, so that it finds nobody else's. */
+    /**
+     * What the last reading selects: only rows that the transaction has locked or inserts, so that it finds nobody
+     * else's.
+     */
     private final Set<Selector> touched = new LinkedHashSet<>();
 
     private final Set<Selector> inserted = new HashSet<>();
 
-    /** Rows of a secondary table that were absent, and were therefore not locked. The last reading finds them if they were written. */
+    /**
+     * Rows of a secondary table that were absent, and were therefore not locked. The last reading finds them if they
+     * were written.
+     */
     private final Set<Selector> unlocked = new LinkedHashSet<>();
 
     /** The inserted rows that are not in {@link #before} yet. Only a reading tells their keys. */
@@ -53,7 +59,10 @@ final class TouchedRows {
         }
     }
 
-    /** Locks and reads the row of an entity. If there is none, the write may insert it. Returns whether it is such a new row. */
+    /**
+     * Locks and reads the row of an entity. If there is none, the write may insert it. Returns whether it is such a new
+     * row.
+     */
     boolean lockOrExpect(Selector row) throws SQLException {
         if (!touched.contains(row)) {
             if (readFirst(List.of(row), false).isEmpty()) {
@@ -65,8 +74,9 @@ final class TouchedRows {
     }
 
     /**
-     * The same for the row of a secondary table, which an entity may lack. InnoDB would lock the space in which an absent row belongs,
-     * and two transactions that then insert their own rows there would deadlock. The caller has locked the entity's first row.
+     * The same for the row of a secondary table, which an entity may lack. InnoDB would lock the space in which an
+     * absent row belongs, and two transactions that then insert their own rows there would deadlock. The caller has
+     * locked the entity's first row.
      */
     void lockSecondary(Selector row) throws SQLException {
         if (touched.contains(row) || unlocked.contains(row)) {

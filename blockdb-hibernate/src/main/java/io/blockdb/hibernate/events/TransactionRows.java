@@ -19,8 +19,8 @@ import org.hibernate.resource.transaction.spi.TransactionObserver;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The recorded rows that the present transaction of a session has written. Hibernate calls an observer after its last flush and after
- * all synchronizations, so the outbox row is the last thing before the commit.
+ * The recorded rows that the present transaction of a session has written. Hibernate calls an observer after its last
+ * flush and after all synchronizations, so the outbox row is the last thing before the commit.
  *
  * <p>Threading: that of the session.
  */

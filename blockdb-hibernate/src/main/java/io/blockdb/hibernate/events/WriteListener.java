@@ -57,7 +57,10 @@ final class WriteListener
     private final RowOutbox outbox;
     private final Set<String> warned = ConcurrentHashMap.newKeySet();
 
-    /** Sessions that share a connection share a coordinator. It holds its observer, so nothing outlives an abandoned session. */
+    /**
+     * Sessions that share a connection share a coordinator. It holds its observer, so nothing outlives an abandoned
+     * session.
+     */
     private final Map<TransactionCoordinator, WeakReference<TransactionRows>> transactions =
             Collections.synchronizedMap(new WeakHashMap<>());
 
@@ -260,7 +263,10 @@ final class WriteListener
         return rows;
     }
 
-    /** Such a change is like one in SQL: a refusal would harm the application, and the comparison keeps it from being blamed on anybody. */
+    /**
+     * Such a change is like one in SQL: a refusal would harm the application, and the comparison keeps it from being
+     * blamed on anybody.
+     */
     private void warnOfUnseen(String subject, String writer) {
         if (warned.add(subject + writer)) {
             LOG.log(

@@ -32,7 +32,9 @@ public record CollectionTable(
                 collection.getAttributeMapping().getKeyDescriptor().getKeyPart());
     }
 
-    /** The columns by which Hibernate deletes one row of a collection's own table; empty if each row has a generated id. */
+    /**
+     * The columns by which Hibernate deletes one row of a collection's own table; empty if each row has a generated id.
+     */
     static List<String> keyColumns(CollectionPersister collection) {
         if (collection.getAttributeMapping().getIdentifierDescriptor() != null) {
             return List.of();

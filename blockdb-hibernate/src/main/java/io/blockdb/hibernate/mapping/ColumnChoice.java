@@ -13,7 +13,9 @@ import org.hibernate.dialect.Dialect;
 import org.hibernate.mapping.Column;
 import org.hibernate.mapping.Table;
 
-/** Applies the exclusions, the rule for secrets and the names of a {@link Choice}, and notices those that match nothing. */
+/**
+ * Applies the exclusions, the rule for secrets and the names of a {@link Choice}, and notices those that match nothing.
+ */
 final class ColumnChoice {
     private static final System.Logger LOG = System.getLogger(ColumnChoice.class.getName());
 

@@ -35,8 +35,9 @@ import org.hibernate.persister.entity.EntityPersister;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes a {@link RecordedMapping}. An entity is recorded with its whole hierarchy and with the tables of its collections. Then every
- * entity and collection that writes one of those tables is listed, whether it was chosen or not.
+ * Makes a {@link RecordedMapping}. An entity is recorded with its whole hierarchy and with the tables of its
+ * collections. Then every entity and collection that writes one of those tables is listed, whether it was chosen or
+ * not.
  */
 final class MappingReader {
     private static final Pattern ASSIGNMENTS = Pattern.compile("(?is)^\\s*update\\b.*?\\bset\\b(.*?)\\bwhere\\b");
@@ -217,7 +218,9 @@ final class MappingReader {
         requireVisibleDelete(entity);
     }
 
-    /** A soft delete that sets only unmapped columns would leave the record as it is, and no comparison would notice. */
+    /**
+     * A soft delete that sets only unmapped columns would leave the record as it is, and no comparison would notice.
+     */
     private void requireVisibleDelete(PersistentClass entity) {
         List<EntityTable> tables = entities.getOrDefault(entity.getEntityName(), List.of());
         Matcher update = ASSIGNMENTS.matcher(Objects.requireNonNullElse(entity.getCustomSQLDelete(), ""));

@@ -19,7 +19,9 @@ public record RecordedMapping(
         Map<String, List<CollectionTable>> collections,
         Map<String, List<CollectionTable>> owned) {
 
-    /** @throws org.hibernate.MappingException if the choice has an unknown name, or something that cannot be recorded */
+    /**
+     * @throws org.hibernate.MappingException if the choice has an unknown name, or something that cannot be recorded
+     */
     public static RecordedMapping of(Metadata metadata, SessionFactoryImplementor factory, Choice choice) {
         return new MappingReader(metadata, factory, choice).read();
     }

@@ -26,8 +26,9 @@ import org.springframework.security.core.context.SecurityContextHolder;
 import org.springframework.util.ClassUtils;
 
 /**
- * Gives an application an {@link EntityHistory} for the entity manager factory of its primary data source. It has no switch: an
- * application with this library and without its properties fails to start, instead of running without a history.
+ * Gives an application an {@link EntityHistory} for the entity manager factory of its primary data source. It has no
+ * switch: an application with this library and without its properties fails to start, instead of running without a
+ * history.
  */
 @AutoConfiguration
 @ConditionalOnClass(AbstractEntityManagerFactoryBean.class)
@@ -101,7 +102,10 @@ public final class BlockDbAutoConfiguration {
         };
     }
 
-    /** The health is always UP, because the application works without the ledger. An orchestrator must not restart it for that. */
+    /**
+     * The health is always UP, because the application works without the ledger. An orchestrator must not restart it
+     * for that.
+     */
     private static Map<String, Object> details(EntityHistory history) {
         EntityHistory.Status status = history.status();
         Map<String, Object> details = new LinkedHashMap<>();

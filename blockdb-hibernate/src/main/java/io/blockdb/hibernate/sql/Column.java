@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param name as in a record
  * @param sql its name in a statement
- * @param expression what a query selects. The server formats dates and times, because a driver would apply its time zone
+ * @param expression what a query selects. The server formats dates and times, because a driver would apply its time
+ *     zone
  * @param sortKey an expression that is sorted as it is compared
  * @param roundedType the type to which the database rounds the column's values, or null
  */
@@ -117,7 +118,10 @@ record Column(
         };
     }
 
-    /** The SQL for a value to look for. An id may have more digits than its column, so it is rounded as it was by the insert. */
+    /**
+     * The SQL for a value to look for. An id may have more digits than its column, so it is rounded as it was by the
+     * insert.
+     */
     String placeholder(Parameter value) {
         return roundedType == null || value instanceof TextParameter
                 ? value.placeholder()

@@ -18,8 +18,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a column's values become text and JSON. Both are those of PostgreSQL in UTC, as in the connector. They depend on neither
- * the driver, the time zone nor the JDK, or else another instance of the application would see a change.
+ * How a column's values become text and JSON. Both are those of PostgreSQL in UTC, as in the connector. They depend on
+ * neither the driver, the time zone nor the JDK, or else another instance of the application would see a change.
  */
 enum ColumnType {
     TEXT("(?s).*"),

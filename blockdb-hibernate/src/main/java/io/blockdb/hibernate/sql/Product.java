@@ -5,7 +5,10 @@ public enum Product {
     H2(" FOR UPDATE"),
     /** Also MariaDB. */
     MYSQL(" FOR UPDATE"),
-    /** An update takes this lock too. Unlike {@code FOR UPDATE}, it lets others insert rows that refer to the locked one. */
+    /**
+     * An update takes this lock too. Unlike {@code FOR UPDATE}, it lets others insert rows that refer to the locked
+     * one.
+     */
     POSTGRESQL(" FOR NO KEY UPDATE");
 
     /** How a query locks its rows. */

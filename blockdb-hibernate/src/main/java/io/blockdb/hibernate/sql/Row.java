@@ -34,8 +34,8 @@ public record Row(List<String> key, Map<String, String> fields) {
     }
 
     /**
-     * One record for the rows of an owner. Each column but those of the key becomes an array, with the rows in sorted order. So a
-     * new column leaves the other fields as they are.
+     * One record for the rows of an owner. Each column but those of the key becomes an array, with the rows in sorted
+     * order. So a new column leaves the other fields as they are.
      */
     static Row merged(List<Row> rows, List<String> keyColumns) {
         List<Row> sorted = rows.stream().sorted(Comparator.comparing(Row::json)).toList();
@@ -46,7 +46,9 @@ public record Row(List<String> key, Map<String, String> fields) {
         return new Row(rows.get(0).key, fields);
     }
 
-    /** If the record would be too large, digests replace all long fields. A refusal would fail the application's commit. */
+    /**
+     * If the record would be too large, digests replace all long fields. A refusal would fail the application's commit.
+     */
     Row fitted() {
         if (fields.values().stream().mapToLong(String::length).sum() <= LENGTH_MAX) {
             return this;

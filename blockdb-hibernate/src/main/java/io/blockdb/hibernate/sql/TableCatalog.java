@@ -64,7 +64,10 @@ record TableCatalog(Product product, Queries queries, String table) {
                         .contains(true);
     }
 
-    /** Whether an index begins with one of the columns of a foreign key. Only PostgreSQL does not create it with the constraint. */
+    /**
+     * Whether an index begins with one of the columns of a foreign key. Only PostgreSQL does not create it with the
+     * constraint.
+     */
     boolean hasIndexOn(List<String> columns) throws SQLException {
         return product != Product.POSTGRESQL
                 || queries.list("""

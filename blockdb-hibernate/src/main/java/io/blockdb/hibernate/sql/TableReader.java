@@ -19,7 +19,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The queries for one table. A record stands for one row, or, in a collection's table without a primary key, for all rows of an owner.
+ * The queries for one table. A record stands for one row, or, in a collection's table without a primary key, for all
+ * rows of an owner.
  *
  * <p>Immutable.
  */
@@ -74,7 +75,9 @@ public final class TableReader {
         return !owners.isEmpty();
     }
 
-    /** The tables in which a lock on the row with a record's key protects that record. Empty if its own row is locked. */
+    /**
+     * The tables in which a lock on the row with a record's key protects that record. Empty if its own row is locked.
+     */
     public List<RecordedTable> owners() {
         return owners;
     }
@@ -181,7 +184,10 @@ public final class TableReader {
         return queries.list(sql, parameters, result -> keyTexts(result, key));
     }
 
-    /** The condition for the keys after a given one, from one of its columns on. MySQL would use no index for {@code (a, b) > (?, ?)}. */
+    /**
+     * The condition for the keys after a given one, from one of its columns on. MySQL would use no index for
+     * {@code (a, b) > (?, ?)}.
+     */
     private String following(List<String> texts, int place, List<Parameter> parameters) {
         String column = key.get(place).sortKey();
         Parameter value = key.get(place).parameter(texts.get(place));

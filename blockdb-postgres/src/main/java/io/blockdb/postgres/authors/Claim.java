@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Whom one message of the application or the trigger names.
  *
- * @param user null if it has no such field, and empty if the field is null or empty. It is the real name, and no substitute
+ * @param user null if it has no such field, and empty if the field is null or empty. It is the real name, and no
+ *     substitute
  * @param reference empty if it has none
  * @param kind what the user is
  * @param login the database login; empty unless the trigger has sent the message
@@ -72,7 +73,10 @@ public record Claim(@Nullable String user, String reference, Kind kind, String l
         return new Claim(kind == Kind.UNREADABLE ? UNREADABLE : user, reference, kind, "", 0, 0);
     }
 
-    /** The message is {@code TABLE,ROOT LOGIN USER}, with the login as an identifier of SQL. Only a false one has another form. */
+    /**
+     * The message is {@code TABLE,ROOT LOGIN USER}, with the login as an identifier of SQL. Only a false one has
+     * another form.
+     */
     public static Claim ofTrigger(String message) {
         Matcher parts = OF_TRIGGER.matcher(message);
         if (!parts.matches()) {

@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The messages of the part that is being built, and in a transaction of several or unknown users the rows of each.
  *
- * <p>A change belongs to the user who was named last before it. If the application seems to name its users late, the change is
- * listed under the next one too, because the log does not say which of them is meant.
+ * <p>A change belongs to the user who was named last before it. If the application seems to name its users late, the
+ * change is listed under the next one too, because the log does not say which of them is meant.
  *
  * <p>Threading: one thread at a time.
  */
@@ -119,7 +119,10 @@ public final class PartClaims {
         return weight;
     }
 
-    /** Ends the part, and returns the JSON of its record's fields. The last message, user and login still hold in the next one. */
+    /**
+     * Ends the part, and returns the JSON of its record's fields. The last message, user and login still hold in the
+     * next one.
+     */
     public Map<String, String> endPart() {
         awaitingName.forEach(row -> rowsOf(Claim.Identity.UNKNOWN).add(row));
         Map<String, String> fields = new HashMap<>();

@@ -26,8 +26,8 @@ import javax.crypto.spec.IvParameterSpec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A queue of any size. Its first and last block are in memory, and those between them in a temporary file. The items have excluded
- * columns and erased values, so the file is encrypted with a key that only this process has.
+ * A queue of any size. Its first and last block are in memory, and those between them in a temporary file. The items
+ * have excluded columns and erased values, so the file is encrypted with a key that only this process has.
  *
  * <p>Threading: one thread at a time.
  */

@@ -9,8 +9,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The author that all messages of a transaction give together. Its memory does not grow with their number.
  *
- * <p>The users of the application's own messages win. Those of the trigger count only if the application names nobody, and only if
- * they have changed a row. A change for which the trigger has named nobody counts as that of a further user.
+ * <p>The users of the application's own messages win. Those of the trigger count only if the application names nobody,
+ * and only if they have changed a row. A change for which the trigger has named nobody counts as that of a further
+ * user.
  *
  * <p>Threading: one thread at a time.
  */
@@ -28,7 +29,10 @@ public final class TransactionAuthor {
     /** The first reference of an end user that is a database login. No application can give it. */
     private static final String LOGIN = "database login";
 
-    /** The first reference if a message has won over another user of the setting. {@code JointAuthors} knows this text too. */
+    /**
+     * The first reference if a message has won over another user of the setting. {@code JointAuthors} knows this text
+     * too.
+     */
     private static final String OVERRULES = "overrules another user";
 
     /** More than an author has room for. */
@@ -178,12 +182,17 @@ public final class TransactionAuthor {
         return ifValid(user, rest.isEmpty() ? null : rest.strip());
     }
 
-    /** The author of rows that the follower has found, and not seen change. Every list and receipt shows the occasion. */
+    /**
+     * The author of rows that the follower has found, and not seen change. Every list and receipt shows the occasion.
+     */
     public static Author ofFollower(String occasion) {
         return Author.onBehalfOf(FOLLOWER, occasion);
     }
 
-    /** No user can pass for the follower. No other name has this substitute, because a percent sign in a name is escaped too. */
+    /**
+     * No user can pass for the follower. No other name has this substitute, because a percent sign in a name is escaped
+     * too.
+     */
     private static String endUserOf(String name) {
         return name.equals(FOLLOWER) ? name.replace(" ", "%20") : Author.endUserOf(name);
     }

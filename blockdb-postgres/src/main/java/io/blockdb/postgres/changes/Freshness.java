@@ -9,8 +9,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which records of a table in doubt are known to equal their rows again. It lives only in memory. So after a restart, and
- * after each new cause of doubt, every record is <i>stale</i> again, which is never wrong.
+ * Which records of a table in doubt are known to equal their rows again. It lives only in memory. So after a restart,
+ * and after each new cause of doubt, every record is <i>stale</i> again, which is never wrong.
  *
  * <p>The <i>cut</i> is the place in the log from which on all changes were made after the doubt's cause. A record is
  * <i>fresh</i> once a change after the cut has written it, or a chunk has compared it. The log then keeps it right.

@@ -16,8 +16,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A set of the keys of one table, which may be larger than the heap. It is a hash table of 128 bits of each key's SHA-256.
- * A large one is mapped from a temporary file that has no name, so a killed process leaves nothing behind.
+ * A set of the keys of one table, which may be larger than the heap. It is a hash table of 128 bits of each key's
+ * SHA-256. A large one is mapped from a temporary file that has no name, so a killed process leaves nothing behind.
  *
  * <p>Threading: one thread at a time.
  */
@@ -51,7 +51,8 @@ public final class KeySet {
     }
 
     /**
-     * Returns whether a hash was in the table. Its top bits choose the slot, so that growing writes the new file in order.
+     * Returns whether a hash was in the table. Its top bits choose the slot, so that growing writes the new file in
+     * order.
      *
      * @param low never 0, which stands for a free slot
      */

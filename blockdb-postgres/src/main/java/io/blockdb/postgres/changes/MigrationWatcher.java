@@ -34,11 +34,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Notices migrations before their effects are written. It reads the definitions, stores what has changed, and starts doubts.
+ * Notices migrations before their effects are written. It reads the definitions, stores what has changed, and starts
+ * doubts.
  *
- * <p>The rule: a change is applied only after a reading of its table's definition that sees its transaction. That reading also
- * sees each migration before the change. The log alone is not enough, because it can deliver a commit that queries do not
- * see yet. A reading may also see later migrations, which only makes the doubt begin early.
+ * <p>The rule: a change is applied only after a reading of its table's definition that sees its transaction. That
+ * reading also sees each migration before the change. The log alone is not enough, because it can deliver a commit that
+ * queries do not see yet. A reading may also see later migrations, which only makes the doubt begin early.
  *
  * <p>Threading: one thread at a time.
  */
@@ -249,7 +250,8 @@ public final class MigrationWatcher {
     }
 
     /**
-     * Leaves out the secrets that only the log has. A column may be added, and then dropped or renamed, between two readings.
+     * Leaves out the secrets that only the log has. A column may be added, and then dropped or renamed, between two
+     * readings.
      *
      * @param columns those of the next rows
      */

@@ -18,8 +18,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether a record is the row that a change has replaced. Only then does the step from that record to the next entry
- * show what the change's user did. There are three answers:
+ * Decides whether a record is the row that a change has replaced. Only then does the step from that record to the next
+ * entry show what the change's user did. There are three answers:
  *
  * <ul>
  *   <li>The record is that row. The change is written as it is.
@@ -82,7 +82,10 @@ record PreviousVersionCheck(MigrationWatcher watcher, RowStore store, Supplier<S
                 && !mayBeErased(key);
     }
 
-    /** Only a record can be deleted, and the history must show who did it. So the key is written first, with unknown values. */
+    /**
+     * Only a record can be deleted, and the history must show who did it. So the key is written first, with unknown
+     * values.
+     */
     Verdict ofUncopiedRow(RowFormat format, RowKey key, List<Cell> before) throws IOException {
         return new Verdict(
                 corrected(key, format.keyOnly(before)).correction(),

@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides how the rows in the log are read. The log describes a table before its first change, and again after each
- * {@code ALTER TABLE}. That description is from the time of the change, while the definition is from some time after it. Where they
- * disagree, a migration lies between them, even one that was undone.
+ * {@code ALTER TABLE}. That description is from the time of the change, while the definition is from some time after
+ * it. Where they disagree, a migration lies between them, even one that was undone.
  *
  * <p>Threading: one thread at a time.
  */
@@ -118,7 +118,9 @@ final class RelationDecoder {
         return targets.get(relation);
     }
 
-    /** Starts a doubt if the change contradicts the definition. The caller has waited for a definition from after it. */
+    /**
+     * Starts a doubt if the change contradicts the definition. The caller has waited for a definition from after it.
+     */
     Target targetOf(TableName name, LogMessage.Change change) throws IOException, SQLException {
         List<Long> partitions = notePartitions(change.relation());
         SourceTable found = watcher.found(name);

@@ -217,7 +217,9 @@ final class SourceTransaction {
         }
     }
 
-    /** Leaves out a change whose row has no key that the follower can identify or may show. The record keeps its user. */
+    /**
+     * Leaves out a change whose row has no key that the follower can identify or may show. The record keeps its user.
+     */
     private void skip(TableName table) throws IOException {
         String cause = "changes of " + table + " are left out, because their rows have no usable key";
         if (!JsonText.quote(cause).equals(details.put("cause", JsonText.quote(cause)))) {
@@ -273,7 +275,9 @@ final class SourceTransaction {
         put(to, format, value, row == null ? from : row.origin(), row != null && row.inserted());
     }
 
-    /** Where the values come from that an update has not changed. A migration may have changed those of a stale record. */
+    /**
+     * Where the values come from that an update has not changed. A migration may have changed those of a stale record.
+     */
     private StoredRow longValues(RowKey key, NetEffect.@Nullable Row row, RowFormat format, boolean fresh)
             throws IOException {
         if (row == null) {
@@ -333,8 +337,8 @@ final class SourceTransaction {
     }
 
     /**
-     * An event replaces no record. The position keeps a replay from coming here, and a chunk follows the inserts that it has seen. So
-     * each insert is a new event, even if its key has an equal or an erased one.
+     * An event replaces no record. The position keeps a replay from coming here, and a chunk follows the inserts that
+     * it has seen. So each insert is a new event, even if its key has an equal or an erased one.
      *
      * @param value null for an update
      */
@@ -374,8 +378,8 @@ final class SourceTransaction {
     }
 
     /**
-     * A restart repeats a truncation that is half done, and finds only the remaining records. It gives the table a new file,
-     * as a rewrite does. So the table is in doubt, and the rows that it has deleted are unknown.
+     * A restart repeats a truncation that is half done, and finds only the remaining records. It gives the table a new
+     * file, as a rewrite does. So the table is in doubt, and the rows that it has deleted are unknown.
      */
     void truncate(TableName table) throws IOException {
         justDeleted = null;

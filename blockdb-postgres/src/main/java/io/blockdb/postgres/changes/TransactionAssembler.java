@@ -30,11 +30,11 @@ import org.jspecify.annotations.Nullable;
  * <p>A slot that is behind the position first repeats transactions. The last of these must be the one that the position
  * names. That finds a source which was restored with its slot, and whose log has since grown beyond the position.
  *
- * <p>It takes messages from the stream before it needs them. One reading of the definitions, and one request for records, then
- * serve many transactions.
+ * <p>It takes messages from the stream before it needs them. One reading of the definitions, and one request for
+ * records, then serve many transactions.
  *
- * <p>The last message of a transaction may change its author, and an author can never be corrected. So each transaction is read to
- * its commit before any of it is applied.
+ * <p>The last message of a transaction may change its author, and an author can never be corrected. So each transaction
+ * is read to its commit before any of it is applied.
  */
 public final class TransactionAssembler implements Closeable {
 
@@ -217,8 +217,9 @@ public final class TransactionAssembler implements Closeable {
     }
 
     /**
-     * Counts a change, and returns its table once the definition is from after it. Returns null if the ledger has the change, or does
-     * not follow the table. All changes are counted, because a partial position must mean the same with other tables.
+     * Counts a change, and returns its table once the definition is from after it. Returns null if the ledger has the
+     * change, or does not follow the table. All changes are counted, because a partial position must mean the same with
+     * other tables.
      */
     private @Nullable TableName nextChange(long relation) throws IOException, SQLException {
         if (transaction == null) {

@@ -10,9 +10,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Says which changes the trigger's last user has made, in one pass over a transaction.
  *
- * <p>A table whose trigger is missing or disabled sends no message, and its statement may run under another user. So a user gets only
- * the changes of the tables whose triggers have named that user, with no other user since. The last message alone is not enough,
- * because one statement can change several tables in turns.
+ * <p>A table whose trigger is missing or disabled sends no message, and its statement may run under another user. So a
+ * user gets only the changes of the tables whose triggers have named that user, with no other user since. The last
+ * message alone is not enough, because one statement can change several tables in turns.
  *
  * <p>Threading: one thread at a time.
  */

@@ -46,8 +46,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares every row with its record at one LSN, whether or not the follower runs. It writes nothing, and locks a table only
- * for one chunk at a time.
+ * Compares every row with its record at one LSN, whether or not the follower runs. It writes nothing, and locks a table
+ * only for one chunk at a time.
  */
 public record FollowCheck(Source source, LedgerServer server, HashSecret secret, FollowProgress progress) {
 
@@ -205,7 +205,9 @@ public record FollowCheck(Source source, LedgerServer server, HashSecret secret,
         }
     }
 
-    /** Returns false if the table was migrated meanwhile, or stays locked. A rewritten one looks empty to the snapshot. */
+    /**
+     * Returns false if the table was migrated meanwhile, or stays locked. A rewritten one looks empty to the snapshot.
+     */
     private boolean compare(
             TableName name, SourceTable table, SourceSnapshot snapshot, LedgerOverlay overlay, CheckReport report)
             throws IOException, SQLException {

@@ -128,8 +128,8 @@ public final class FollowStatus implements Report {
     }
 
     /**
-     * Reads a copy of the slot up to the first change that the ledger lacks. Bytes alone do not tell whether one waits, because
-     * the log also has other tables and databases.
+     * Reads a copy of the slot up to the first change that the ledger lacks. Bytes alone do not tell whether one waits,
+     * because the log also has other tables and databases.
      */
     private @Nullable Long peek(Source source, long end) throws IOException, SQLException {
         long now = Long.parseLong(source.sql().value("SELECT (extract(epoch FROM now()) * 1000000)::int8"));

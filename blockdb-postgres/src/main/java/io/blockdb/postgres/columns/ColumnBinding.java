@@ -7,8 +7,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries a choice of columns over to a restored or rebuilt table. That table has its own numbers, so only names connect the two.
- * A rename that the follower has not seen breaks this connection, and the binding is then in doubt.
+ * Carries a choice of columns over to a restored or rebuilt table. That table has its own numbers, so only names
+ * connect the two. A rename that the follower has not seen breaks this connection, and the binding is then in doubt.
  */
 public final class ColumnBinding {
 
@@ -78,8 +78,8 @@ public final class ColumnBinding {
     }
 
     /**
-     * Why a column that is left out may have taken the name of another; null if nothing suggests that. This holds only for a
-     * restored table, because a restore keeps the order of the columns.
+     * Why a column that is left out may have taken the name of another; null if nothing suggests that. This holds only
+     * for a restored table, because a restore keeps the order of the columns.
      */
     public @Nullable String doubtAboutOrder() {
         boolean same = true;

@@ -20,12 +20,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which columns of a table the ledger gets, and whether its keys are hashed. It is stored with the table's state, so a start
- * without options leaks nothing.
+ * Which columns of a table the ledger gets, and whether its keys are hashed. It is stored with the table's state, so a
+ * start without options leaks nothing.
  *
  * <p>A column is known by its name and by its number, and either one excludes it. The number follows a rename. The name
- * catches a column that is dropped and added again. Numbers hold only within one table: {@link ColumnBinding} carries a choice
- * over to a restored or rebuilt one.
+ * catches a column that is dropped and added again. Numbers hold only within one table: {@link ColumnBinding} carries a
+ * choice over to a restored or rebuilt one.
  *
  * @param revision rises whenever the choice changes
  * @param excluded the columns that are left out
@@ -120,7 +120,9 @@ public record ColumnChoice(
         return isAll() ? this : new ColumnChoice(revision, excluded, listed, secretId, numbers(columns), undecided);
     }
 
-    /** Forgets the numbers that the table has not given out yet. They would apply to whichever columns are added next. */
+    /**
+     * Forgets the numbers that the table has not given out yet. They would apply to whichever columns are added next.
+     */
     public ColumnChoice upTo(int lastNumber) {
         return new ColumnChoice(
                 revision, excluded.upTo(lastNumber), listed.upTo(lastNumber), secretId, settledNumbers, undecided);
@@ -249,8 +251,8 @@ public record ColumnChoice(
     }
 
     /**
-     * The filter for rows of the log. The log gives only names, and these may be from between two renames that nobody saw. So
-     * it works out which numbers each position can have, and shows a position only if none of them is hidden.
+     * The filter for rows of the log. The log gives only names, and these may be from between two renames that nobody
+     * saw. So it works out which numbers each position can have, and shows a position only if none of them is hidden.
      *
      * @param definition the columns at a time after the rows. For a dropped table, the last ones that are known
      * @param lastNumber the highest number that was given out by then; -1 for a dropped table

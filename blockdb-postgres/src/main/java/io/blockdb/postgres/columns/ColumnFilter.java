@@ -24,7 +24,9 @@ public final class ColumnFilter {
         return omitted.get(position);
     }
 
-    /** Whether the column at a position may be one that is left out. Its value is unknown until a comparison reads it. */
+    /**
+     * Whether the column at a position may be one that is left out. Its value is unknown until a comparison reads it.
+     */
     public boolean obscures(int position) {
         return obscured.get(position);
     }

@@ -6,9 +6,9 @@ import java.util.stream.IntStream;
 /**
  * Where a column can be in a row of the log, given the table's columns at an earlier and at a later time.
  *
- * <p>A row has its columns in the order of their numbers. Numbers are given out in rising order, and a dropped one never
- * returns. So a row with some column also has each lower one that survives until the later time. Only a column that was
- * dropped in between may or may not be there, and so shifts the others.
+ * <p>A row has its columns in the order of their numbers. Numbers are given out in rising order, and a dropped one
+ * never returns. So a row with some column also has each lower one that survives until the later time. Only a column
+ * that was dropped in between may or may not be there, and so shifts the others.
  */
 final class ColumnPositions {
 

@@ -10,8 +10,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * The tables and columns that a command asks for. The options add to what the ledger remembers, so the same options change
- * nothing at the next start, even after their tables and columns were renamed or dropped.
+ * The tables and columns that a command asks for. The options add to what the ledger remembers, so the same options
+ * change nothing at the next start, even after their tables and columns were renamed or dropped.
  *
  * @param named for each table of {@code --table} and {@code --events}, whether it is an outbox
  * @param excluded the columns of {@code --exclude}

@@ -29,11 +29,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * Brings the tables in doubt past their cuts, and then compares one after the other, between the stream's transactions.
  *
- * <p>Neither publishing a table nor renaming a label waits for the transactions that are writing to it. Their earlier changes
- * are missing from the log, or have the old label. So a table's cut is the first watermark after these writers have ended.
+ * <p>Neither publishing a table nor renaming a label waits for the transactions that are writing to it. Their earlier
+ * changes are missing from the log, or have the old label. So a table's cut is the first watermark after these writers
+ * have ended.
  *
- * <p>Each step waits until the stream has passed a watermark. So the stream comes first, and a comparison never adds more than
- * one step to the lag. A table that is locked or halted holds up no other.
+ * <p>Each step waits until the stream has passed a watermark. So the stream comes first, and a comparison never adds
+ * more than one step to the lag. A table that is locked or halted holds up no other.
  *
  * <p>Threading: one thread at a time.
  */
@@ -88,8 +89,9 @@ public final class Comparisons {
     }
 
     /**
-     * Commits a message into the log, and returns an LSN after it. Once the stream is there, it has delivered each transaction
-     * that a query could see before, also one that was committed asynchronously. Unlike a new slot, this waits for nobody.
+     * Commits a message into the log, and returns an LSN after it. Once the stream is there, it has delivered each
+     * transaction that a query could see before, also one that was committed asynchronously. Unlike a new slot, this
+     * waits for nobody.
      */
     public static long emitWatermark(Source source) throws SQLException {
         source.sql().execute("""

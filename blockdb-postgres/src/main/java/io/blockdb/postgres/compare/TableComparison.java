@@ -24,7 +24,8 @@ import java.util.regex.Pattern;
 /**
  * Compares the rows of one table with their records, for a repair and for the check.
  *
- * @param afterGap whether the follower has missed changes. A row with more values than an event then counts as another event
+ * @param afterGap whether the follower has missed changes. A row with more values than an event then counts as another
+ *     event
  */
 public record TableComparison(RowStore store, TableName table, boolean events, boolean afterGap) {
 
@@ -72,8 +73,8 @@ public record TableComparison(RowStore store, TableName table, boolean events, b
     }
 
     /**
-     * A row may be any of the events under its key, because a restore brings back an earlier one. If it is none of them, the
-     * listener gets the first free key. If it may be an older or erased one, the listener gets that.
+     * A row may be any of the events under its key, because a restore brings back an earlier one. If it is none of
+     * them, the listener gets the first free key. If it may be an older or erased one, the listener gets that.
      */
     private void compareEvents(RowFormat format, Map<RowKey, List<Cell>> rows, Listener listener) throws IOException {
         Map<RowKey, RowStore.Row> erased = new HashMap<>();
@@ -136,8 +137,8 @@ public record TableComparison(RowStore store, TableName table, boolean events, b
     }
 
     /**
-     * Compares an event with a row that may have other columns. A rename keeps the order of the columns. So the values under new
-     * names are sought, in order, among those under the names that have gone.
+     * Compares an event with a row that may have other columns. A rename keeps the order of the columns. So the values
+     * under new names are sought, in order, among those under the names that have gone.
      */
     private Outcome compareFields(Map<String, String> then, Map<String, String> now) {
         List<String> gone = then.entrySet().stream()
@@ -169,7 +170,10 @@ public record TableComparison(RowStore store, TableName table, boolean events, b
         return inPlace && !hasMore ? Outcome.EQUAL : Outcome.OLDER_EVENT;
     }
 
-    /** A change between {@code timestamp} and {@code timestamptz} in UTC only adds or removes the offset, so that is left out. */
+    /**
+     * A change between {@code timestamp} and {@code timestamptz} in UTC only adds or removes the offset, so that is
+     * left out.
+     */
     private static Map<String, String> eventFields(byte[] json) {
         Map<String, String> fields = new LinkedHashMap<>();
         JsonText.fields(json).forEach((name, value) -> {

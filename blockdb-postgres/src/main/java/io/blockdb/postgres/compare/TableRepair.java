@@ -40,13 +40,13 @@ import java.util.concurrent.FutureTask;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ends the doubt of one table while the stream goes on. It writes the differences between rows and records, without a user. The
- * initial load is the repair of an empty table.
+ * Ends the doubt of one table while the stream goes on. It writes the differences between rows and records, without a
+ * user. The initial load is the repair of an empty table.
  *
- * <p>It works in steps, and the stream passes a watermark between two steps. A chunk is read in one step and applied in the
- * next. By then, the stream has applied every change that the chunk has seen. So if a key is still stale, nobody has changed
- * its row since the cut, and the chunk has that row as it is at the position. A fresh key needs nothing from the chunk, apart
- * from unknown values. A record that is stale after the last chunk has no row.
+ * <p>It works in steps, and the stream passes a watermark between two steps. A chunk is read in one step and applied in
+ * the next. By then, the stream has applied every change that the chunk has seen. So if a key is still stale, nobody
+ * has changed its row since the cut, and the chunk has that row as it is at the position. A fresh key needs nothing
+ * from the chunk, apart from unknown values. A record that is stale after the last chunk has no row.
  *
  * <p>Threading: one thread at a time.
  */
@@ -66,7 +66,9 @@ public final class TableRepair {
         DONE
     }
 
-    /** The comparison cannot go on until a person acts. It has written nothing wrong, and other tables are not affected. */
+    /**
+     * The comparison cannot go on until a person acts. It has written nothing wrong, and other tables are not affected.
+     */
     static final class HaltException extends Exception {
         private static final long serialVersionUID = 1L;
 

@@ -32,8 +32,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Drives one follower: it sets up, streams changes, and lets the comparisons work between transactions. After a failure it
- * forgets all that is in memory, and starts again from the ledger's position.
+ * Drives one follower: it sets up, streams changes, and lets the comparisons work between transactions. After a failure
+ * it forgets all that is in memory, and starts again from the ledger's position.
  */
 public final class Connector {
 
@@ -59,7 +59,9 @@ public final class Connector {
     /** Whether a promotion allows a gap. It holds for one connection, until the stream has recognised the log. */
     private boolean promoted;
 
-    /** Whether it has streamed, or has waited as a spare. Before that, a failure probably is a mistake in the arguments. */
+    /**
+     * Whether it has streamed, or has waited as a spare. Before that, a failure probably is a mistake in the arguments.
+     */
     private boolean started;
 
     private volatile boolean stopping;
@@ -167,7 +169,8 @@ public final class Connector {
     }
 
     /**
-     * Streams for ever. With {@code once}, it returns when the ledger has all earlier commits and no comparison can go on.
+     * Streams for ever. With {@code once}, it returns when the ledger has all earlier commits and no comparison can go
+     * on.
      *
      * @param admission null if it only drains the slot
      */

@@ -11,9 +11,9 @@ import java.sql.SQLException;
 import java.time.Duration;
 
 /**
- * Records up to which time of the source the ledger has every change. The newest commit cannot tell: the source may be idle, or a
- * table may have left the publication. So this reads the source's time, then checks all tables, and then emits a watermark. The
- * time counts once the stream has passed that watermark.
+ * Records up to which time of the source the ledger has every change. The newest commit cannot tell: the source may be
+ * idle, or a table may have left the publication. So this reads the source's time, then checks all tables, and then
+ * emits a watermark. The time counts once the stream has passed that watermark.
  *
  * <p>Threading: one thread at a time.
  */

@@ -13,8 +13,8 @@ import java.io.IOException;
 import java.sql.SQLException;
 
 /**
- * The follower's work between two transactions. It reads the definitions, admits new tables, and compares those in doubt. Each step
- * does only the most urgent of these, so that the stream goes on meanwhile.
+ * The follower's work between two transactions. It reads the definitions, admits new tables, and compares those in
+ * doubt. Each step does only the most urgent of these, so that the stream goes on meanwhile.
  *
  * <p>Threading: one thread at a time.
  */

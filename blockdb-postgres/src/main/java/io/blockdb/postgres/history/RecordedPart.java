@@ -34,8 +34,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * One part of a source's transaction: its record, and the entries that the same batch wrote.
  *
- * <p>The record names only keys. A batch has no key twice, and has its rows before its records. So the part's entry of a key is
- * the last one before the record. With shards, sequences cannot be compared, but each batch has a moment of its own.
+ * <p>The record names only keys. A batch has no key twice, and has its rows before its records. So the part's entry of
+ * a key is the last one before the record. With shards, sequences cannot be compared, but each batch has a moment of
+ * its own.
  */
 public final class RecordedPart {
 
@@ -98,8 +99,8 @@ public final class RecordedPart {
     }
 
     /**
-     * Whether an import has copied the record from another database, which has its entries. A follower stores a position
-     * before its first record, and a new one with each record. An import writes the position only once.
+     * Whether an import has copied the record from another database, which has its entries. A follower stores a
+     * position before its first record, and a new one with each record. An import writes the position only once.
      */
     public boolean isImported(TableName positions) throws IOException {
         Cut before = boundary.before();
@@ -148,7 +149,10 @@ public final class RecordedPart {
         }
     }
 
-    /** Gives the users of a row, with an empty name for an unknown one. It gives none unless the transaction names several. */
+    /**
+     * Gives the users of a row, with an empty name for an unknown one. It gives none unless the transaction names
+     * several.
+     */
     public Function<Row, List<String>> users() throws IOException {
         Map<List<String>, List<String>> byRow = new HashMap<>();
         for (ResponseFields user : listedUsers()) {

@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  * A time on the clock of a followed PostgreSQL, as in {@code --at source:TIME}.
  *
  * <p>Each batch of a follower writes its position, with the highest commit time so far. That number never falls, so a
- * bisection finds the last moment of the ledger with only earlier commits. The follower ends its requests at each second
- * of the source, so that moment lacks no commit up to a whole second.
+ * bisection finds the last moment of the ledger with only earlier commits. The follower ends its requests at each
+ * second of the source, so that moment lacks no commit up to a whole second.
  *
  * @param follower its name; empty for the only follower of the database
  */

@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The parts that a {@link LedgerWriter} has not written yet. It packs them into batches, and chooses the batches of each
- * request, the <i>chain</i>. A chain never spans two seconds of the source's time.
+ * The parts that a {@link LedgerWriter} has not written yet. It packs them into batches, and chooses the batches of
+ * each request, the <i>chain</i>. A chain never spans two seconds of the source's time.
  *
  * <p>Threading: one thread at a time.
  */

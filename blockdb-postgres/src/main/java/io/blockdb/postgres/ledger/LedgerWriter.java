@@ -44,15 +44,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes parts in batches, and each exactly once. A batch depends on the position before it, and on each record
- * that it replaces. So neither a repeated request nor a second follower can write twice, and no erasure is overlooked.
- * Batches that wait in the {@link BatchQueue} go in one request, as a chain, and share their syncs.
+ * Writes parts in batches, and each exactly once. A batch depends on the position before it, and on each record that it
+ * replaces. So neither a repeated request nor a second follower can write twice, and no erasure is overlooked. Batches
+ * that wait in the {@link BatchQueue} go in one request, as a chain, and share their syncs.
  *
- * <p>A request never spans two seconds of the source's time. So for each second, some block of the ledger has exactly the
- * transactions up to it.
+ * <p>A request never spans two seconds of the source's time. So for each second, some block of the ledger has exactly
+ * the transactions up to it.
  *
- * <p>The follower's state changes only in a request of its own, after all parts that wait. So each waiting part has the stored
- * state, and a doubt is durable before the changes that it concerns.
+ * <p>The follower's state changes only in a request of its own, after all parts that wait. So each waiting part has the
+ * stored state, and a doubt is durable before the changes that it concerns.
  *
  * <p>Threading: one thread at a time.
  */
@@ -117,7 +117,10 @@ public final class LedgerWriter implements RowStore {
         own = new OwnRecords(name, moment);
     }
 
-    /** Saves the lookup of each event's key. The caller must answer an {@link OvertakenException} with a writer that looks them up. */
+    /**
+     * Saves the lookup of each event's key. The caller must answer an {@link OvertakenException} with a writer that
+     * looks them up.
+     */
     public void assumeNewEventKeys() {
         assumesNewEventKeys = true;
     }
@@ -137,8 +140,8 @@ public final class LedgerWriter implements RowStore {
     }
 
     /**
-     * When a shard last may have lost blocks; 0 if none has. The position can then have survived its rows, so the slot shows no gap.
-     * A single ledger loses both together.
+     * When a shard last may have lost blocks; 0 if none has. The position can then have survived its rows, so the slot
+     * shows no gap. A single ledger loses both together.
      */
     public long lastLoss() throws IOException {
         return sharded
@@ -385,8 +388,8 @@ public final class LedgerWriter implements RowStore {
     }
 
     /**
-     * Writes a position with its state. The states of thousands of tables need several batches. The last one has the record of
-     * the source and that of the part, so a restart before it does the same work again.
+     * Writes a position with its state. The states of thousands of tables need several batches. The last one has the
+     * record of the source and that of the part, so a restart before it does the same work again.
      */
     private void changeState(Position next, @Nullable Part part) throws IOException {
         storeEarlierBreaks();

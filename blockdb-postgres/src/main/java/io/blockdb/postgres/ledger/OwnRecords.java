@@ -30,9 +30,9 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds the writes to the follower's own two tables, with the tags by which lists for people leave them out. A tag covers the
- * value that it replaces, so this keeps the values of the table of positions. After a foreign write one tag is wrong, and that
- * entry only stays visible.
+ * Builds the writes to the follower's own two tables, with the tags by which lists for people leave them out. A tag
+ * covers the value that it replaces, so this keeps the values of the table of positions. After a foreign write one tag
+ * is wrong, and that entry only stays visible.
  *
  * <p>Threading: one thread at a time.
  */
@@ -97,7 +97,10 @@ final class OwnRecords {
         return tagged(Position.KEY, position.toJson(reached), expected);
     }
 
-    /** The states of the tables that differ between two positions. Each follows its breaks, so no state is durable without them. */
+    /**
+     * The states of the tables that differ between two positions. Each follows its breaks, so no state is durable
+     * without them.
+     */
     List<Write> changedTables(@Nullable Position before, Position next) {
         Map<TableName, TableState> old = before == null || before.state().legacy()
                 ? Map.of()

@@ -28,7 +28,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The times in which a table's changes may be missing, oldest first. Only the last break can lack its end. Apart from
- * {@link #withUndatedGap}, they follow from the table's states, so the states that release 0.4.0 has stored give the earlier ones.
+ * {@link #withUndatedGap}, they follow from the table's states, so the states that release 0.4.0 has stored give the
+ * earlier ones.
  */
 record TableBreaks(List<Span> all) {
 
@@ -63,7 +64,10 @@ record TableBreaks(List<Span> all) {
         return all.isEmpty() ? new TableBreaks(List.of(new Span(Kind.LOAD, 0, 0, 0))) : this;
     }
 
-    /** The breaks once rows differ for no known reason. Nothing says since when, so the gap begins where the last break has ended. */
+    /**
+     * The breaks once rows differ for no known reason. Nothing says since when, so the gap begins where the last break
+     * has ended.
+     */
     TableBreaks withUndatedGap() {
         Span last = all.isEmpty() ? null : all.get(all.size() - 1);
         if (last != null && last.lasts()) {
@@ -75,8 +79,8 @@ record TableBreaks(List<Span> all) {
     }
 
     /**
-     * The breaks after a change of the state. A break begins at the last confirmed time, and not at its discovery. It ends when a
-     * comparison has made the records whole again.
+     * The breaks after a change of the state. A break begins at the last confirmed time, and not at its discovery. It
+     * ends when a comparison has made the records whole again.
      *
      * @param confirmed the ledger has all changes of the source up to this time, except in tables that are in doubt
      */
@@ -141,8 +145,9 @@ record TableBreaks(List<Span> all) {
     }
 
     /**
-     * The source's time that the follower had confirmed before it read beyond an LSN; at least 1. It bisects the ledger's time. The LSNs of
-     * an earlier log can only make the result too early, and a break never begins before the end of the last one.
+     * The source's time that the follower had confirmed before it read beyond an LSN; at least 1. It bisects the
+     * ledger's time. The LSNs of an earlier log can only make the result too early, and a break never begins before the
+     * end of the last one.
      */
     static long reachedAt(LedgerServer server, TableName positions, long lsn) throws IOException {
         byte[] key = Position.KEY.getBytes(UTF_8);

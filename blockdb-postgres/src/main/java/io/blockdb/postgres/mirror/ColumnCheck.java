@@ -9,9 +9,9 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Compares the columns that a copy lists for a table with the values of the ledgers. Of two columns that want the same name, the
- * earlier one gets it. So a false order shows other values under that name. Shards arrive in any order, so the order of each
- * ledger is a true one.
+ * Compares the columns that a copy lists for a table with the values of the ledgers. Of two columns that want the same
+ * name, the earlier one gets it. So a false order shows other values under that name. Shards arrive in any order, so
+ * the order of each ledger is a true one.
  */
 final class ColumnCheck {
     /** Stands for the columns of an erased value, which may have been any. No field has this name in PostgreSQL. */

@@ -9,11 +9,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rows that the copy had marked as erased before a rebuild. A restored ledger may have their values again, and these must not
- * reach PostgreSQL.
+ * The rows that the copy had marked as erased before a rebuild. A restored ledger may have their values again, and
+ * these must not reach PostgreSQL.
  *
- * <p>A rebuild commits many times, and may be killed. So a mark waits in the table {@code _erased}, until the transaction that copies
- * its row. It has the row's key and time, because a restored ledger gives lost sequences to other entries.
+ * <p>A rebuild commits many times, and may be killed. So a mark waits in the table {@code _erased}, until the
+ * transaction that copies its row. It has the row's key and time, because a restored ledger gives lost sequences to
+ * other entries.
  */
 final class ErasedRows {
     private static final int PAGE_ROWS = 1_000;
@@ -46,7 +47,10 @@ final class ErasedRows {
                 WHERE _erasure IS NOT NULL AND _bytes IS NULL AND isfinite(_time) ON CONFLICT DO NOTHING""".formatted(marks, table.entries()), table.name().toString());
     }
 
-    /** The erasure with which a row was marked, or null. The caller must copy the row before it calls {@link #deleteTaken}. */
+    /**
+     * The erasure with which a row was marked, or null. The caller must copy the row before it calls
+     * {@link #deleteTaken}.
+     */
     @Nullable
     Long take(MirroredTable table, String ledger, long sequence, long micros, String key) throws SQLException {
         List<String> id = List.of(table.name().toString(), ledger);

@@ -16,8 +16,8 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Copies the feed over one connection to PostgreSQL. Rows and position commit together, and only between batches. So after
- * any failure a new instance continues at the position that it finds.
+ * Copies the feed over one connection to PostgreSQL. Rows and position commit together, and only between batches. So
+ * after any failure a new instance continues at the position that it finds.
  */
 final class Mirror {
 

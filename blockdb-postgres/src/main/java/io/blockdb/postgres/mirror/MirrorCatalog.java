@@ -7,7 +7,10 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** What a schema says about its copy: the position in {@code _mirror}, and the tables with their columns in {@code _tables}. */
+/**
+ * What a schema says about its copy: the position in {@code _mirror}, and the tables with their columns in
+ * {@code _tables}.
+ */
 final class MirrorCatalog {
 
     private static final int LOCK_WAIT_MILLIS = 3000;

@@ -17,8 +17,8 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * Compares a copy with the ledger. It builds the copy again as temporary objects, and lets PostgreSQL compare the two in
- * one snapshot. So it changes nothing, and a mirror may run meanwhile.
+ * Compares a copy with the ledger. It builds the copy again as temporary objects, and lets PostgreSQL compare the two
+ * in one snapshot. So it changes nothing, and a mirror may run meanwhile.
  */
 final class MirrorCheck implements Report {
 
@@ -42,8 +42,8 @@ final class MirrorCheck implements Report {
             WHERE nspname = ? AND relname ~ '^_.+_entries$' AND relkind NOT IN ('i', 'I') ORDER BY 1""";
 
     /**
-     * The first rows that differ, with their number and that of the values that the ledger has erased after the position
-     * of the copy. Values are compared as text, because 1.0 equals 1.00 in jsonb.
+     * The first rows that differ, with their number and that of the values that the ledger has erased after the
+     * position of the copy. Values are compared as text, because 1.0 equals 1.00 in jsonb.
      */
     private static final String ROWS = """
             WITH compared AS (

@@ -178,7 +178,10 @@ final class MirrorFeed implements AutoCloseable {
         return watched;
     }
 
-    /** Reads the entries of the tables up to the {@link #end}. Fails if the ledgers do not have the position of the copy. */
+    /**
+     * Reads the entries of the tables up to the {@link #end}. Fails if the ledgers do not have the position of the
+     * copy.
+     */
     void replay(MirrorPosition copy, EntryHandler handler) throws IOException, SQLException {
         open(server, tables, null, copy, progress).close();
         long[] limits = copy.sequences();

@@ -11,8 +11,8 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * The objects of one table in PostgreSQL: a table with its entries, two views and a function. Columns are only appended,
- * because PostgreSQL allows nothing else while users' views depend on them.
+ * The objects of one table in PostgreSQL: a table with its entries, two views and a function. Columns are only
+ * appended, because PostgreSQL allows nothing else while users' views depend on them.
  */
 final class MirroredTable {
 
@@ -71,7 +71,9 @@ final class MirroredTable {
         return List.copyOf(columns.keySet());
     }
 
-    /** Adds a column unless it exists or there is no room. Warns if a query by the field's name would miss its values. */
+    /**
+     * Adds a column unless it exists or there is no room. Warns if a query by the field's name would miss its values.
+     */
     void add(FieldColumn column, Consumer<String> warnings) {
         if (overflowed || columns.containsKey(column)) {
             return;

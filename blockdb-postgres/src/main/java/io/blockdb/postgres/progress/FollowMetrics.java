@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The figures of a running follower, and their file in the text format of Prometheus.
  *
- * <p>The follower's own thread writes the file, and no timer. So the file grows old if the follower hangs, as it does if the
- * follower is killed, and one alert finds both.
+ * <p>The follower's own thread writes the file, and no timer. So the file grows old if the follower hangs, as it does
+ * if the follower is killed, and one alert finds both.
  */
 final class FollowMetrics {
 
@@ -74,8 +74,8 @@ final class FollowMetrics {
     }
 
     /**
-     * The ledger has all commits before an LSN. In a backlog, their times tell the lag. An idle source has no commits, so
-     * there the ends of its log that were seen and reached tell it.
+     * The ledger has all commits before an LSN. In a backlog, their times tell the lag. An idle source has no commits,
+     * so there the ends of its log that were seen and reached tell it.
      */
     void reached(long lsn, Position stored) {
         state = stored.state();

@@ -7,8 +7,8 @@ import java.io.IOException;
 import java.util.Locale;
 
 /**
- * The stored fact that a table's records may differ from its rows. It is durable before any change from after its cause is
- * written, and only a whole comparison ends it. Several causes that overlap are one doubt.
+ * The stored fact that a table's records may differ from its rows. It is durable before any change from after its cause
+ * is written, and only a whole comparison ends it. Several causes that overlap are one doubt.
  *
  * @param since the source's last time without the doubt that the follower knows of, in microseconds; 0 if it knows none
  * @param before the definition at that time

@@ -24,14 +24,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a follower knows about its source. It rarely changes, so it is stored beside the position: one record for the source,
- * and one for each table.
+ * What a follower knows about its source. It rarely changes, so it is stored beside the position: one record for the
+ * source, and one for each table.
  *
  * @param epoch begins at 1, and rises with each gap
  * @param tables by their names in the ledger, which never change
  * @param incidents the newest gaps and repairs, for the check to list
  * @param schemas those whose new tables are followed, sorted
- * @param lastLoss the time of the last event at which a shard may have lost blocks, if all tables were put in doubt since; otherwise 0
+ * @param lastLoss the time of the last event at which a shard may have lost blocks, if all tables were put in doubt
+ *     since; otherwise 0
  * @param legacy whether release 0.3.0 has written it. See {@link Takeover}
  */
 public record FollowState(
@@ -82,7 +83,9 @@ public record FollowState(
                 .toList();
     }
 
-    /** The table that a user means: by its name in the ledger, or else by a name in PostgreSQL. Null if there is none. */
+    /**
+     * The table that a user means: by its name in the ledger, or else by a name in PostgreSQL. Null if there is none.
+     */
     public @Nullable TableName find(TableName given) {
         String name = given.toString();
         return Stream.of(

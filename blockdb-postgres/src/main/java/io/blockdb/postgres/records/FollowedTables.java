@@ -43,7 +43,10 @@ public final class FollowedTables {
         return found;
     }
 
-    /** The records that a table keeps in a new database without records, by key. Only a follower's choices of columns stay. */
+    /**
+     * The records that a table keeps in a new database without records, by key. Only a follower's choices of columns
+     * stay.
+     */
     public static Map<String, byte[]> recordsToKeep(StoreSnapshot moment, TableName table) throws IOException {
         Map<String, byte[]> records = new TreeMap<>();
         if (table.toString().endsWith(ConnectorName.POSITION_SUFFIX)) {
@@ -70,7 +73,9 @@ public final class FollowedTables {
         return choices;
     }
 
-    /** The value that an erased row needs in a new database. Without it, the follower would record the row there again. */
+    /**
+     * The value that an erased row needs in a new database. Without it, the follower would record the row there again.
+     */
     public static byte[] erasedRow() {
         return StoredRow.ERASED_BEFORE_IMPORT.clone();
     }

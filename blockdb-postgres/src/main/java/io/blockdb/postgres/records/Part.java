@@ -81,7 +81,8 @@ public record Part(
     }
 
     /**
-     * The key of a record that belongs to no transaction. It comes after the parts that a position has, and before the next.
+     * The key of a record that belongs to no transaction. It comes after the parts that a position has, and before the
+     * next.
      *
      * @param serial tells several records at one position apart, also across restarts
      */

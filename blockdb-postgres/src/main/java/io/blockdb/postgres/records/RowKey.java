@@ -22,7 +22,9 @@ public record RowKey(TableName table, byte[] bytes) {
         return new String(bytes, UTF_8);
     }
 
-    /** The record's key for the n-th event that an outbox has had under this key: {@code 17}, {@code 17%%2}, and so on. */
+    /**
+     * The record's key for the n-th event that an outbox has had under this key: {@code 17}, {@code 17%%2}, and so on.
+     */
     public RowKey forUse(long use) {
         return use == 1 ? this : new RowKey(table, text() + "%%" + use);
     }
@@ -33,7 +35,9 @@ public record RowKey(TableName table, byte[] bytes) {
         return derived.matches() ? new RowKey(table, derived.group(1)) : this;
     }
 
-    /** At least what the key takes in a batch: in its write, its condition, and the lists of the transaction's record. */
+    /**
+     * At least what the key takes in a batch: in its write, its condition, and the lists of the transaction's record.
+     */
     public int weight() {
         int escaped = 0;
         for (byte next : bytes) {

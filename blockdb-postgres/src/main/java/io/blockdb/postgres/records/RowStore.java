@@ -52,7 +52,10 @@ public interface RowStore {
     /** Says what a read has found under a key that is about to be written. That may save another read. */
     default void expect(RowKey key, StoredRow stored) {}
 
-    /** Whether an event needs no lookup of its key. If the key has a record after all, the write fails and changes nothing. */
+    /**
+     * Whether an event needs no lookup of its key. If the key has a record after all, the write fails and changes
+     * nothing.
+     */
     default boolean assumesNewEventKeys() {
         return false;
     }

@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
  * What a follower knows about one table of the ledger. It has a record of its own, so a migration writes only that.
  *
  * @param events whether it is an outbox
- * @param oids PostgreSQL's tables that were followed into it, the present one first. Only an id decides where a change goes
+ * @param oids PostgreSQL's tables that were followed into it, the present one first. Only an id decides where a change
+ *     goes
  * @param names the names that these have had in PostgreSQL, the present one first
  * @param membership the id of its place in the publication. After any change of it, the log may lack changes
  * @param definition the newest that was read. It may be ahead of the position
@@ -52,7 +53,10 @@ public record TableState(
 
     public enum Status {
         FOLLOWED,
-        /** It was dropped or replaced by a restore, and the ledger has its last change. A new table of its name continues it. */
+        /**
+         * It was dropped or replaced by a restore, and the ledger has its last change. A new table of its name
+         * continues it.
+         */
         DROPPED,
         /** By {@code --remove}. */
         REMOVED
@@ -158,7 +162,8 @@ public record TableState(
     }
 
     /**
-     * Binds it to a restored database. If its choice of columns is in doubt there, it ends, and the table waits as its successor.
+     * Binds it to a restored database. If its choice of columns is in doubt there, it ends, and the table waits as its
+     * successor.
      *
      * @param found null if that database lacks it
      */
@@ -207,14 +212,20 @@ public record TableState(
                 : binding(table).choice();
     }
 
-    /** The columns of the same table or a successor that would be recorded, and whose names are new and suggest a secret. */
+    /**
+     * The columns of the same table or a successor that would be recorded, and whose names are new and suggest a
+     * secret.
+     */
     public List<String> newSecretsIn(SourceTable table) {
         return table.suspiciousColumns(choiceFor(table)).stream()
                 .filter(name -> !definition.hasColumn(name))
                 .toList();
     }
 
-    /** As {@link #choiceFor}, but new secrets wait. A key that was only renamed does not, because the ledger has its values. */
+    /**
+     * As {@link #choiceFor}, but new secrets wait. A key that was only renamed does not, because the ledger has its
+     * values.
+     */
     public ColumnChoice cautiousChoiceFor(SourceTable table) {
         List<String> secrets = new ArrayList<>(choice.takesNewColumns() ? newSecretsIn(table) : List.of());
         if (table.oid() == oid() && table.definition().hasKeyOf(definition)) {
@@ -245,7 +256,10 @@ public record TableState(
                 .collect(Collectors.joining(",", sourceName() + ".", ""));
     }
 
-    /** What a new database without the records keeps of it: the choice of columns, for the table that has its present name. */
+    /**
+     * What a new database without the records keeps of it: the choice of columns, for the table that has its present
+     * name.
+     */
     TableState onlyChoice() {
         return new TableState(
                 events, List.of(NO_OID), List.of(sourceName()), Status.REMOVED, 0, definition, choice, false, null);

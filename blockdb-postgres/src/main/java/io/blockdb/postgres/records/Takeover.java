@@ -18,8 +18,9 @@ import java.util.stream.IntStream;
 /**
  * Continues a follower of release 0.3.0 with its slot, publication, epoch and position, even inside a transaction.
  *
- * <p>That release kept all tables in the record of the source, each with a fingerprint and no definition. An unchanged fingerprint
- * proves that nothing has happened since its last comparison. Then the present definition is as good as one from that time.
+ * <p>That release kept all tables in the record of the source, each with a fingerprint and no definition. An unchanged
+ * fingerprint proves that nothing has happened since its last comparison. Then the present definition is as good as one
+ * from that time.
  */
 public final class Takeover {
 
@@ -70,7 +71,9 @@ public final class Takeover {
         return old.with(tables).with(unaltered ? now : old.publication()).takenOver();
     }
 
-    /** Each definition has only the key's columns, and the fingerprint in the place of its files. It equals no real one. */
+    /**
+     * Each definition has only the key's columns, and the fingerprint in the place of its files. It equals no real one.
+     */
     static Map<TableName, TableState> parseTables(ResponseFields state) throws IOException {
         Map<TableName, TableState> tables = new TreeMap<>();
         for (ResponseFields table : SourceCatalog.objects(state, "tables")) {

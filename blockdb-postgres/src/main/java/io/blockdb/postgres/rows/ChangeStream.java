@@ -27,17 +27,18 @@ import org.postgresql.replication.PGReplicationStream;
 /**
  * The messages of a slot. A thread reads a little ahead, and keeps the connection alive while BlockDB is slow.
  *
- * <p>The messages have the order in which the application wrote them. PostgreSQL sorts them by LSN, but the LSN of a context is the
- * end of its WAL record, and that of a change is the start. So a context may have the LSN of the changes after it. If they are in
- * different subtransactions, PostgreSQL sends them in any order. The changes of one LSN therefore wait until another LSN comes, and a
- * context passes them. Changes keep their order, so a position inside a transaction keeps its meaning.
+ * <p>The messages have the order in which the application wrote them. PostgreSQL sorts them by LSN, but the LSN of a
+ * context is the end of its WAL record, and that of a change is the start. So a context may have the LSN of the changes
+ * after it. If they are in different subtransactions, PostgreSQL sends them in any order. The changes of one LSN
+ * therefore wait until another LSN comes, and a context passes them. Changes keep their order, so a position inside a
+ * transaction keeps its meaning.
  *
- * <p>Each status that it sends asks for a keepalive. So a sound connection is never silent, and the deadline of its socket
- * finds a lost one.
+ * <p>Each status that it sends asks for a keepalive. So a sound connection is never silent, and the deadline of its
+ * socket finds a lost one.
  *
- * <p>PostgreSQL's shutdown waits until the stream has confirmed everything, or has ended. While BlockDB does not answer,
- * the follower can do neither, so the reading thread ends the stream. It does so only for a shutdown: a slow step, such as
- * a large truncation, must not cost the connection.
+ * <p>PostgreSQL's shutdown waits until the stream has confirmed everything, or has ended. While BlockDB does not
+ * answer, the follower can do neither, so the reading thread ends the stream. It does so only for a shutdown: a slow
+ * step, such as a large truncation, must not cost the connection.
  *
  * <p>Threading: one thread at a time.
  */
@@ -191,7 +192,10 @@ public final class ChangeStream implements AutoCloseable {
         }
     }
 
-    /** The changes of one LSN, and the relations and types among them. COPY gives one LSN to a page of rows, which may be long. */
+    /**
+     * The changes of one LSN, and the relations and types among them. COPY gives one LSN to a page of rows, which may
+     * be long.
+     */
     private final class HeldChanges implements Closeable {
 
         private final Deque<Queued> first = new ArrayDeque<>();

@@ -26,10 +26,11 @@ import java.util.concurrent.FutureTask;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a table in chunks, in the order of its key's index. It holds the table's lock only while PostgreSQL reads one chunk.
+ * Reads a table in chunks, in the order of its key's index. It holds the table's lock only while PostgreSQL reads one
+ * chunk.
  *
- * <p>One request takes the lock, fills a cursor and commits. The rows are fetched afterwards. So the lock never depends on this
- * process: a reader that stalls in the middle of a plain query would keep it beyond any time-out.
+ * <p>One request takes the lock, fills a cursor and commits. The rows are fetched afterwards. So the lock never depends
+ * on this process: a reader that stalls in the middle of a plain query would keep it beyond any time-out.
  *
  * <p>Threading: one thread at a time.
  */
@@ -80,8 +81,9 @@ public final class ChunkReader {
     }
 
     /**
-     * Returns null if the table is locked, too slow, or no longer as described. The result counts only if a later reading finds
-     * the same definition: a rewritten table looks empty to an older snapshot, and enum labels are printed after the lock has ended.
+     * Returns null if the table is locked, too slow, or no longer as described. The result counts only if a later
+     * reading finds the same definition: a rewritten table looks empty to an older snapshot, and enum labels are
+     * printed after the lock has ended.
      */
     public @Nullable Chunk read(SourceTable table, ColumnChoice choice) throws IOException, SQLException {
         SourceDefinition definition = table.definition();
@@ -106,7 +108,9 @@ public final class ChunkReader {
         }
     }
 
-    /** Runs {@link #read} in another thread. Until it is awaited, nobody may use this reader or the source's connection. */
+    /**
+     * Runs {@link #read} in another thread. Until it is awaited, nobody may use this reader or the source's connection.
+     */
     public FutureTask<@Nullable Chunk> readInBackground(SourceTable table, ColumnChoice choice) {
         FutureTask<@Nullable Chunk> task = new FutureTask<>(() -> read(table, choice));
         Thread thread = new Thread(task, "blockdb-follow-chunk");

@@ -40,7 +40,8 @@ public sealed interface LogMessage {
     /**
      * A user's type that the next relation has.
      *
-     * @param builtIn the name of the type, or for a domain of its base type, if that is PostgreSQL's own; otherwise empty
+     * @param builtIn the name of the type, or for a domain of its base type, if that is PostgreSQL's own; otherwise
+     *     empty
      */
     record Type(long oid, String builtIn) implements LogMessage {}
 
@@ -62,7 +63,10 @@ public sealed interface LogMessage {
         }
     }
 
-    /** A message for BlockDB that the application has sent as not transactional. The log does not say which transaction it means. */
+    /**
+     * A message for BlockDB that the application has sent as not transactional. The log does not say which transaction
+     * it means.
+     */
     record NonTransactional() implements LogMessage {}
 
     /** About what it takes in the heap. */

@@ -21,8 +21,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns the rows of one table into keys and values. The stream, the copy and the check all use it. So it is the only place where
- * columns are left out and keys are hashed.
+ * Turns the rows of one table into keys and values. The stream, the copy and the check all use it. So it is the only
+ * place where columns are left out and keys are hashed.
  */
 public final class RowFormat {
 

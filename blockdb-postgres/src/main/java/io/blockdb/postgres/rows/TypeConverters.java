@@ -23,7 +23,9 @@ public final class TypeConverters {
     private final Source source;
     private final Map<Long, UnaryOperator<String>> known = new HashMap<>();
 
-    /** The built-in type behind each user's type that the log has named. The user's type may have been dropped since. */
+    /**
+     * The built-in type behind each user's type that the log has named. The user's type may have been dropped since.
+     */
     private final Map<Long, String> announced = new HashMap<>();
 
     private boolean compositesAsText;

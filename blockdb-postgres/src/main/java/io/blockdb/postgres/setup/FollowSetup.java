@@ -82,7 +82,10 @@ public record FollowSetup(Source source, LedgerWriter writer, TableAdmission adm
         }
     }
 
-    /** A standby may have taken writes while the follower still read the former primary. So the gap begins where their logs part. */
+    /**
+     * A standby may have taken writes while the follower still read the former primary. So the gap begins where their
+     * logs part.
+     */
     private void distrustTimeAfterFork(Source.Identity identity, Position position) throws IOException, SQLException {
         Source.Identity former = position.state().identity();
         if (identity.hasDatabaseOf(former) && identity.timeline() > former.timeline()) {
@@ -160,8 +163,8 @@ public record FollowSetup(Source source, LedgerWriter writer, TableAdmission adm
     }
 
     /**
-     * Whether the source is on a later timeline that has all of the ledger's history, and the publication is as it was. A clone stays on
-     * its timeline, and a former primary has an earlier one.
+     * Whether the source is on a later timeline that has all of the ledger's history, and the publication is as it was.
+     * A clone stays on its timeline, and a former primary has an earlier one.
      */
     public boolean isPromoted() throws IOException, SQLException {
         if (!writer.hasPosition()) {
@@ -208,8 +211,8 @@ public record FollowSetup(Source source, LedgerWriter writer, TableAdmission adm
     }
 
     /**
-     * Release 0.4.0 could keep the numbers of columns across a restore. A table in doubt is left alone, because its choice may be
-     * newer than its definition.
+     * Release 0.4.0 could keep the numbers of columns across a restore. A table in doubt is left alone, because its
+     * choice may be newer than its definition.
      */
     private static FollowState withoutUnusedNumbers(FollowState state) {
         Map<TableName, TableState> corrected = new TreeMap<>();
@@ -222,8 +225,8 @@ public record FollowSetup(Source source, LedgerWriter writer, TableAdmission adm
     }
 
     /**
-     * Finds the tables in another database. {@code pg_upgrade} keeps their ids. A restored dump keeps only their names. An old id
-     * may then be that of any table, even of the same one with other numbers for its columns.
+     * Finds the tables in another database. {@code pg_upgrade} keeps their ids. A restored dump keeps only their names.
+     * An old id may then be that of any table, even of the same one with other numbers for its columns.
      */
     private FollowState rebind(FollowState state) throws IOException, SQLException {
         SourceCatalog catalog = new SourceCatalog(source);
@@ -314,8 +317,8 @@ public record FollowSetup(Source source, LedgerWriter writer, TableAdmission adm
     }
 
     /**
-     * Where to go on after a gap. A slot at or beyond the position has changes that the ledger lacks, with their users, so it
-     * is kept. One that is behind in another history would repeat changes, and is replaced.
+     * Where to go on after a gap. A slot at or beyond the position has changes that the ledger lacks, with their users,
+     * so it is kept. One that is behind in another history would repeat changes, and is replaced.
      */
     private Position salvage(Source.Identity identity, Position position) throws SQLException {
         Source.Slot slot = source.slot();

@@ -28,8 +28,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds all that a start still needs, so that an admin is asked only once. The set-up stops at its first refusal, because each of its
- * steps needs the one before. This class then looks at the later steps, and changes nothing.
+ * Finds all that a start still needs, so that an admin is asked only once. The set-up stops at its first refusal,
+ * because each of its steps needs the one before. This class then looks at the later steps, and changes nothing.
  */
 public final class Prerequisites {
     private final Source source;

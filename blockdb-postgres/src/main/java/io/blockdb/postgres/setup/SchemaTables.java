@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Finds the tables that a follower does not have, and decides which of them {@code --schema} may add without a person.
  *
- * <p>PostgreSQL can publish a whole schema by itself. But that needs a superuser, and breaks the updates of each table without
- * a key. So the follower polls, and adds one table after the other.
+ * <p>PostgreSQL can publish a whole schema by itself. But that needs a superuser, and breaks the updates of each table
+ * without a key. So the follower polls, and adds one table after the other.
  */
 public record SchemaTables(Source source) {
 
@@ -48,8 +48,8 @@ public record SchemaTables(Source source) {
     /**
      * The tables that are not followed.
      *
-     * @param waiting for each one that {@code --schema} asks for, or that replaces a followed one, what it waits for. Also the new
-     *     columns of followed tables that wait
+     * @param waiting for each one that {@code --schema} asks for, or that replaces a followed one, what it waits for.
+     *     Also the new columns of followed tables that wait
      * @param others the names of the rest
      */
     public record Unfollowed(List<String> waiting, List<String> others) {
@@ -179,7 +179,9 @@ public record SchemaTables(Source source) {
                         cure);
     }
 
-    /** Why not even a named table may be added: a choice from an earlier database may be meant for it. Null if it may. */
+    /**
+     * Why not even a named table may be added: a choice from an earlier database may be meant for it. Null if it may.
+     */
     @Nullable
     FollowException objectionToNamed(FollowState state, SourceTable table, ColumnChoice choice) throws SQLException {
         for (TableName name :
@@ -195,7 +197,10 @@ public record SchemaTables(Source source) {
         return null;
     }
 
-    /** The columns that a choice leaves out. Those of the key are not among them, because they are hashed under any name. */
+    /**
+     * The columns that a choice leaves out. Those of the key are not among them, because they are hashed under any
+     * name.
+     */
     private static List<String> hidden(ColumnChoice choice, SourceDefinition definition) {
         return definition.numberedColumns().stream()
                 .filter(column -> choice.hides(column) && !definition.key().contains(column.name()))
@@ -204,9 +209,10 @@ public record SchemaTables(Source source) {
     }
 
     /**
-     * Whether a table has most columns of another, and a hidden one among them. A backup, a detached partition and a table that
-     * is about to replace the other look like that. One shared name alone would hold up too many tables. The hidden column may
-     * have been renamed in either table, so a former name counts too, and so does the same order of types.
+     * Whether a table has most columns of another, and a hidden one among them. A backup, a detached partition and a
+     * table that is about to replace the other look like that. One shared name alone would hold up too many tables. The
+     * hidden column may have been renamed in either table, so a former name counts too, and so does the same order of
+     * types.
      */
     private static boolean isCopyOf(TableState other, SourceDefinition definition) {
         ColumnChoice choice = other.choice();

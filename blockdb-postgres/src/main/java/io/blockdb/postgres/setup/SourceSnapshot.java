@@ -7,10 +7,11 @@ import java.sql.SQLException;
 import java.util.List;
 
 /**
- * The source with exactly the commits before one LSN, for a check. It holds no lock on any table: each chunk imports it.
+ * The source with exactly the commits before one LSN, for a check. It holds no lock on any table: each chunk imports
+ * it.
  *
- * <p>Only a new slot ties a snapshot to an LSN. Its creation waits for the open writers of all databases, so the follower
- * needs no snapshot, and creates a slot only once.
+ * <p>Only a new slot ties a snapshot to an LSN. Its creation waits for the open writers of all databases, so the
+ * follower needs no snapshot, and creates a slot only once.
  */
 public final class SourceSnapshot implements AutoCloseable {
 

@@ -47,7 +47,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Adds tables to a follower: those that the command names, those of its schemas, and those that take over the name of a
- * followed one. It checks a table before it publishes it, because PostgreSQL refuses the updates of a published table without a key.
+ * followed one. It checks a table before it publishes it, because PostgreSQL refuses the updates of a published table
+ * without a key.
  *
  * <p>An admitted table is in doubt, and its comparison is the initial load. The stream need not stop for that.
  */
@@ -64,7 +65,9 @@ public final class TableAdmission {
     private final Selection selection;
     private final FollowProgress progress;
 
-    /** The new tables whose predecessors have erased records. Finding one reads a whole table, so it is repeated rarely. */
+    /**
+     * The new tables whose predecessors have erased records. Finding one reads a whole table, so it is repeated rarely.
+     */
     private final Set<Long> barred = new HashSet<>();
 
     private final Interval barPeriod = new Interval(Duration.ofMinutes(5));
@@ -91,8 +94,8 @@ public final class TableAdmission {
     }
 
     /**
-     * Applies the command's options, and returns the state for the caller to store. A table may be named by any name that it
-     * has had, so the options of a service stay valid through renames and drops.
+     * Applies the command's options, and returns the state for the caller to store. A table may be named by any name
+     * that it has had, so the options of a service stay valid through renames and drops.
      */
     FollowState admitNamed(FollowState stored) throws IOException, SQLException {
         Set<String> newSchemas = new TreeSet<>(selection.schemas());
@@ -203,8 +206,8 @@ public final class TableAdmission {
     }
 
     /**
-     * Adds the present tables of schemas that were not followed before, also those that were once removed. The first poll
-     * reports the ones that must wait.
+     * Adds the present tables of schemas that were not followed before, also those that were once removed. The first
+     * poll reports the ones that must wait.
      */
     private void addTablesOf(Set<String> added, FollowState state, Map<TableName, Candidate> candidates)
             throws IOException, SQLException {
@@ -287,7 +290,8 @@ public final class TableAdmission {
     }
 
     /**
-     * The columns of a known table, and the further ones of the table that has taken its name and will inherit its choice.
+     * The columns of a known table, and the further ones of the table that has taken its name and will inherit its
+     * choice.
      */
     private static List<SourceColumn> columnsWithSuccessor(SourceDefinition definition, @Nullable SourceTable holder) {
         List<SourceColumn> columns = new ArrayList<>(definition.numberedColumns());
@@ -348,8 +352,8 @@ public final class TableAdmission {
     }
 
     /**
-     * Admits each table that has taken over a name of a followed one, and each new table of the schemas. One that cannot be
-     * followed yet stops nothing, and is tried again. Returns whether the state has changed.
+     * Admits each table that has taken over a name of a followed one, and each new table of the schemas. One that
+     * cannot be followed yet stops nothing, and is tried again. Returns whether the state has changed.
      *
      * @param watcher has just read all definitions, so the stored names are the present ones
      */
@@ -563,8 +567,8 @@ public final class TableAdmission {
     }
 
     /**
-     * An outbox gets no marks. FULL takes the place of an index that serves as the key. From PostgreSQL 18 on, it also breaks the
-     * updates of a table with a virtual column.
+     * An outbox gets no marks. FULL takes the place of an index that serves as the key. From PostgreSQL 18 on, it also
+     * breaks the updates of a table with a virtual column.
      */
     private void recommendFullIdentity(Collection<Candidate> candidates) {
         List<SourceTable> tables = candidates.stream()

@@ -12,8 +12,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Keeps the author trigger on all followed tables. A trigger that it cannot install stops no recording, because a change without its
- * author is better than none.
+ * Keeps the author trigger on all followed tables. A trigger that it cannot install stops no recording, because a
+ * change without its author is better than none.
  *
  * <p>Threading: one thread at a time.
  */
@@ -23,7 +23,9 @@ public final class TriggerMaintenance {
     private final FollowProgress progress;
     private List<FollowException> problems = List.of();
 
-    /** Whether all triggers have been in order once. Whoever disables one after that has a reason, such as a bulk load. */
+    /**
+     * Whether all triggers have been in order once. Whoever disables one after that has a reason, such as a bulk load.
+     */
     private boolean completed;
 
     public TriggerMaintenance(Selection selection, FollowProgress progress) {

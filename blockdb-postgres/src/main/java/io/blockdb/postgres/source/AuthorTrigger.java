@@ -16,10 +16,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The statement trigger that sends its table, the login and the setting {@code blockdb.user} to the log. The trigger and the schema of its
- * function have the name of the follower's slot.
+ * The statement trigger that sends its table, the login and the setting {@code blockdb.user} to the log. The trigger
+ * and the schema of its function have the name of the follower's slot.
  *
- * <p>A statement fires only the triggers of the table that it names. So each partition and each parent of a followed table gets one.
+ * <p>A statement fires only the triggers of the table that it names. So each partition and each parent of a followed
+ * table gets one.
  */
 public record AuthorTrigger(Source source) {
 
@@ -27,14 +28,15 @@ public record AuthorTrigger(Source source) {
     public static final String PREFIX = "blockdb.author";
 
     /**
-     * It runs with its owner's rights, so every name has its schema, and there is no operator. It asks for its right, because an
-     * EXCEPTION block would take a subtransaction for each statement. 3577 is the fixed id of pg_logical_emit_message, whose signature
-     * differs between versions.
+     * It runs with its owner's rights, so every name has its schema, and there is no operator. It asks for its right,
+     * because an EXCEPTION block would take a subtransaction for each statement. 3577 is the fixed id of
+     * pg_logical_emit_message, whose signature differs between versions.
      *
-     * <p>PostgreSQL prepares each expression again for each table and transaction. So the message is no JSON, and the result is NEW,
-     * which is null here and needs no expression.
+     * <p>PostgreSQL prepares each expression again for each table and transaction. So the message is no JSON, and the
+     * result is NEW, which is null here and needs no expression.
      *
-     * <p>The log has a partition's rows under its root. The message names that root, because the partition may be gone when it is read.
+     * <p>The log has a partition's rows under its root. The message names that root, because the partition may be gone
+     * when it is read.
      */
     private static final String BODY = "DECLARE sent pg_catalog.pg_lsn; BEGIN"
             + " IF pg_catalog.has_function_privilege(3577::pg_catalog.oid, 'EXECUTE') THEN"
@@ -105,7 +107,9 @@ public record AuthorTrigger(Source source) {
         return name() + ".name_author()";
     }
 
-    /** The ids of the tables whose statements can change the rows of this one: itself, its partitions and its parents. */
+    /**
+     * The ids of the tables whose statements can change the rows of this one: itself, its partitions and its parents.
+     */
     public Set<Long> familyOf(long oid) throws SQLException {
         return source.sql().run(FAMILY + "TABLE family", array(List.of(oid))).stream()
                 .map(row -> Long.valueOf(row.get(0)))
@@ -250,7 +254,8 @@ public record AuthorTrigger(Source source) {
     }
 
     /**
-     * Drops the triggers that the tables with these ids do not need. Without any id, it also drops the function and its schema.
+     * Drops the triggers that the tables with these ids do not need. Without any id, it also drops the function and its
+     * schema.
      *
      * @throws FollowException with the statements that have not run
      */

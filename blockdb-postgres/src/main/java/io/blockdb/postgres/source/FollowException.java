@@ -59,7 +59,10 @@ public final class FollowException extends RuntimeException {
                         + " records the gap, resynchronises the records with the rows, and continues");
     }
 
-    /** The ledger has followed this server's successor. An address with both hosts leads here while the successor is down. */
+    /**
+     * The ledger has followed this server's successor. An address with both hosts leads here while the successor is
+     * down.
+     */
     static FollowException formerPrimary(String problem) {
         return new FollowException(
                 false,

@@ -21,7 +21,10 @@ public record Publication(Source source) {
 
         public static final Version NONE = new Version(0, 0, 0);
 
-        /** Whether the follower may go on without a person. A new owner explains a new version, but may hide other changes. */
+        /**
+         * Whether the follower may go on without a person. A new owner explains a new version, but may hide other
+         * changes.
+         */
         public boolean isContinuedBy(Version later) {
             return oid == later.oid && (version == later.version || (owner != 0 && owner != later.owner));
         }

@@ -20,8 +20,8 @@ public final class Source implements AutoCloseable {
     private static final int VERSION_MIN = 14;
 
     /**
-     * Values must have the same text on every connection, and no limit for applications may end a long copy. Chunks and definitions
-     * must use their indexes, whatever the statistics say.
+     * Values must have the same text on every connection, and no limit for applications may end a long copy. Chunks and
+     * definitions must use their indexes, whatever the statistics say.
      */
     private static final String SETTINGS = """
             SET TimeZone = 'UTC'; SET DateStyle = 'ISO, YMD'; SET IntervalStyle = postgres; SET extra_float_digits = 1;
@@ -150,8 +150,8 @@ public final class Source implements AutoCloseable {
     }
 
     /**
-     * Ends this command's other sessions. Behind a proxy, PostgreSQL may never learn that we gave up a silent connection.
-     * Its session would keep the follower's lock, the slot or a snapshot.
+     * Ends this command's other sessions. Behind a proxy, PostgreSQL may never learn that we gave up a silent
+     * connection. Its session would keep the follower's lock, the slot or a snapshot.
      */
     private void endLostSessions() throws SQLException {
         sql.run("""
@@ -183,8 +183,8 @@ public final class Source implements AutoCloseable {
     }
 
     /**
-     * Becomes the only follower of this name until the connection ends. Returns false if there is another. Call it before
-     * any further connection is opened.
+     * Becomes the only follower of this name until the connection ends. Returns false if there is another. Call it
+     * before any further connection is opened.
      */
     public boolean tryLock() throws SQLException {
         endLostSessions();

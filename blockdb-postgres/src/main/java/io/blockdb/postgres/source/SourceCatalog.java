@@ -27,8 +27,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads tables from PostgreSQL's catalog by their ids, and says why one cannot be followed. It locks no table, so it answers
- * during a migration too.
+ * Reads tables from PostgreSQL's catalog by their ids, and says why one cannot be followed. It locks no table, so it
+ * answers during a migration too.
  */
 public record SourceCatalog(Source source) {
 
@@ -36,11 +36,12 @@ public record SourceCatalog(Source source) {
     public static final int GENERATED_COLUMNS_VERSION = 18;
 
     /**
-     * One statement, so that the definitions and the snapshot belong together. A row's xmin shows also a change that was undone.
+     * One statement, so that the definitions and the snapshot belong together. A row's xmin shows also a change that
+     * was undone.
      *
-     * <p>It runs before most groups of changes, and must take time in proportion to the tables that it is asked for. Each
-     * OFFSET 0 keeps a lookup in an index from becoming a join with a whole catalog. The subquery around the ids hides their
-     * number, so that PostgreSQL keeps one plan.
+     * <p>It runs before most groups of changes, and must take time in proportion to the tables that it is asked for.
+     * Each OFFSET 0 keeps a lookup in an index from becoming a join with a whole catalog. The subquery around the ids
+     * hides their number, so that PostgreSQL keeps one plan.
      */
     private static final String DESCRIPTION = """
             WITH publication AS MATERIALIZED (
@@ -116,8 +117,8 @@ public record SourceCatalog(Source source) {
             Snapshot snapshot, Publication.Version publication, boolean sound, Map<Long, SourceTable> tables) {}
 
     /**
-     * Which transactions a reading has seen. The log has only the lower 32 bits of their ids. That is enough, because a slot
-     * keeps PostgreSQL from using 2^31 more.
+     * Which transactions a reading has seen. The log has only the lower 32 bits of their ids. That is enough, because a
+     * slot keeps PostgreSQL from using 2^31 more.
      *
      * @param next no transaction from this one on had ended
      * @param open the earlier ones that had not ended

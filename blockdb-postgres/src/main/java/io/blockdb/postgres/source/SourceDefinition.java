@@ -14,8 +14,8 @@ import java.util.function.Function;
 
 /**
  * A table's definition in PostgreSQL's catalog. It shows every event that can change rows without a message in the log.
- * While two definitions are equal, or the later one {@linkplain #isContinuedBy continues} the earlier, the log has every
- * change between them.
+ * While two definitions are equal, or the later one {@linkplain #isContinuedBy continues} the earlier, the log has
+ * every change between them.
  *
  * @param columns those that the log has, in order
  * @param lastNumber the highest number that any column has had. It shows a column that was added and dropped again

@@ -21,8 +21,8 @@ import javax.net.SocketFactory;
 /**
  * A socket that closes itself when its reader has waited too long for a byte.
  *
- * <p>pgjdbc's own {@code socketTimeout} cannot do this. In a stream it takes a time-out for "no message yet", also in the
- * middle of a message. And it would end a statement that rightly waits, such as the creation of a slot.
+ * <p>pgjdbc's own {@code socketTimeout} cannot do this. In a stream it takes a time-out for "no message yet", also in
+ * the middle of a message. And it would end a statement that rightly waits, such as the creation of a slot.
  *
  * <p>Only reads have a deadline. Requests are small, so a write never waits for the peer.
  *

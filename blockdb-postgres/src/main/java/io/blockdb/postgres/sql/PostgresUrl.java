@@ -103,7 +103,10 @@ public final class PostgresUrl {
         properties.putAll(more);
     }
 
-    /** As in libpq, the parameters {@code host} and {@code port} replace those of the address, and one port holds for all hosts. */
+    /**
+     * As in libpq, the parameters {@code host} and {@code port} replace those of the address, and one port holds for
+     * all hosts.
+     */
     private List<String> takeHosts(String authority, Map<String, String> given) {
         List<String> names = new ArrayList<>();
         List<String> ports = new ArrayList<>();
@@ -140,11 +143,11 @@ public final class PostgresUrl {
     }
 
     /**
-     * Of several hosts, the first that is a primary now. The driver would choose again for each connection. A follower could then check
-     * the history of one server, and read the log of another.
+     * Of several hosts, the first that is a primary now. The driver would choose again for each connection. A follower
+     * could then check the history of one server, and read the log of another.
      *
-     * @throws SQLException a transient one if primaries are on different timelines. The earlier one may be a former primary, or the
-     *     later one a promoted copy, and only a person knows which
+     * @throws SQLException a transient one if primaries are on different timelines. The earlier one may be a former
+     *     primary, or the later one a promoted copy, and only a person knows which
      */
     public PostgresUrl primary() throws SQLException {
         if (hosts.size() == 1) {

@@ -23,9 +23,9 @@ import org.postgresql.util.ServerErrorMessage;
 /**
  * A connection to PostgreSQL. What is not committed is lost when it closes.
  *
- * <p>A pool may give the server's session to another client after any transaction, and a killed program cannot clean up. So on a
- * shared session, settings and locks belong to a transaction, and no statement has a name. A caller that needs more must use
- * {@link #exclusive}.
+ * <p>A pool may give the server's session to another client after any transaction, and a killed program cannot clean
+ * up. So on a shared session, settings and locks belong to a transaction, and no statement has a name. A caller that
+ * needs more must use {@link #exclusive}.
  */
 public final class SqlSession implements AutoCloseable {
 
@@ -35,8 +35,8 @@ public final class SqlSession implements AutoCloseable {
     static final String CANNOT_CONNECT_NOW = "57P03";
 
     /**
-     * No user's function may stand in for a built-in one, and no policy may hide a row. The keepalives free the lock of a program
-     * whose machine has gone.
+     * No user's function may stand in for a built-in one, and no policy may hide a row. The keepalives free the lock of
+     * a program whose machine has gone.
      */
     private static final String SETTINGS = """
             SET search_path = pg_catalog, pg_temp; SET row_security = off; SET standard_conforming_strings = on;
@@ -60,7 +60,10 @@ public final class SqlSession implements AutoCloseable {
     /** The server's process, or an empty text if nobody may ask about it. The driver's login thread reads it. */
     private volatile String process = "";
 
-    /** Opens a session whose statements wait for {@link #commit}. They must create no state that outlives their transaction. */
+    /**
+     * Opens a session whose statements wait for {@link #commit}. They must create no state that outlives their
+     * transaction.
+     */
     public SqlSession(PostgresUrl url) throws SQLException {
         this(url, false, url.hasDeadline());
     }
@@ -98,8 +101,8 @@ public final class SqlSession implements AutoCloseable {
     }
 
     /**
-     * Opens a session that ends with its connection, and so may have any state. Each statement commits by itself. Behind a pool it
-     * uses a connection for replication, which also takes SQL, and which pools do not share.
+     * Opens a session that ends with its connection, and so may have any state. Each statement commits by itself.
+     * Behind a pool it uses a connection for replication, which also takes SQL, and which pools do not share.
      */
     public static SqlSession exclusive(PostgresUrl url) throws SQLException {
         SqlSession session = new SqlSession(url, true, url.hasDeadline());
@@ -164,7 +167,9 @@ public final class SqlSession implements AutoCloseable {
         }
     }
 
-    /** Takes an advisory lock until the connection ends. Returns false if another session keeps it for longer than this. */
+    /**
+     * Takes an advisory lock until the connection ends. Returns false if another session keeps it for longer than this.
+     */
     public boolean lockWithin(int millis, long key) throws SQLException {
         String function = shared ? "pg_advisory_xact_lock" : "pg_advisory_lock";
         boolean taken = executeWithin(millis, "SELECT " + function + "(" + key + ")");
@@ -255,7 +260,9 @@ public final class SqlSession implements AutoCloseable {
                 + HexFormat.of().formatHex(Sha256.create().digest(text.getBytes(UTF_8)), 0, digits / 2);
     }
 
-    /** Whether a failure may pass: a lost connection, a deadlock, a lack of resources, a restart, a standby or a lock. */
+    /**
+     * Whether a failure may pass: a lost connection, a deadlock, a lack of resources, a restart, a standby or a lock.
+     */
     public static boolean isTransient(SQLException failure) {
         return String.valueOf(failure.getSQLState())
                 .matches("(08|40|53|57)...|" + READ_ONLY + "|" + LOCK_NOT_AVAILABLE);

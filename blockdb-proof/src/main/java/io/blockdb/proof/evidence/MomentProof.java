@@ -20,11 +20,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last block that each ledger has at a moment (LEDGER.md, section Point in time). An instance has the right form, but
- * {@link #verify} checks whether it is valid.
+ * The last block that each ledger has at a moment (LEDGER.md, section Point in time). An instance has the right form,
+ * but {@link #verify} checks whether it is valid.
  *
  * @param ledgers in the order of the shards
- * @param late the ids of the transactions that are committed by then, and write to the table that was asked for afterwards
+ * @param late the ids of the transactions that are committed by then, and write to the table that was asked for
+ *     afterwards
  * @param headers stand in for the receipts that the caller may not get
  */
 public record MomentProof(List<Ledger> ledgers, List<String> late, List<Header> headers) {

@@ -12,7 +12,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a {@link MomentProof} proves. That a cut is closed, and that all its late transactions are named, is the server's word.
+ * What a {@link MomentProof} proves. That a cut is closed, and that all its late transactions are named, is the
+ * server's word.
  *
  * @param ledgers in the order of the shards
  * @param late the ids of the late transactions, whose bundles are still to be checked

@@ -5,8 +5,8 @@ import io.blockdb.proof.Checkpoint;
 import java.util.List;
 
 /**
- * What a {@link WriteProof} proves: these writes are in the ledger, and this request has written them. Conditions, and what
- * a transaction has read, are not proved. That it has written nothing else needs {@link WriteProof#showsStart}.
+ * What a {@link WriteProof} proves: these writes are in the ledger, and this request has written them. Conditions, and
+ * what a transaction has read, are not proved. That it has written nothing else needs {@link WriteProof#showsStart}.
  *
  * @param entries the place of each sent write that has an entry, in the order in which they were sent
  * @param missing the puts of a transaction that have no entry. That is right only if their table is write-once and has

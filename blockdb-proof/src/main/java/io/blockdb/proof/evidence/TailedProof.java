@@ -14,8 +14,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The proof of a key's newest entry that does not wait for a root (LEDGER.md, section The tail). An instance has the right
- * form, but {@link TailVerifier} checks whether it is valid. Members send these records to each other.
+ * The proof of a key's newest entry that does not wait for a root (LEDGER.md, section The tail). An instance has the
+ * right form, but {@link TailVerifier} checks whether it is valid. Members send these records to each other.
  *
  * @param page the proof under the table's last root
  * @param tail the table's entries since; null if the page alone is new enough
@@ -30,7 +30,8 @@ public record TailedProof(StateProof page, @Nullable Tail tail) {
      * @param count the signed note with their {@link EntryCount}
      * @param rootPath proves that the tree of the count continues that of the root's confirmation
      * @param knownPath proves that it continues the tree of the caller's {@link Known} tail; null if that is not used
-     * @param receipts under the count, by ascending sequence. They leave out what the caller knows, except the key's newest entry
+     * @param receipts under the count, by ascending sequence. They leave out what the caller knows, except the key's
+     *     newest entry
      */
     public record Tail(
             String count, List<Hash> rootPath, @Nullable List<Hash> knownPath, List<Receipt> receipts) {

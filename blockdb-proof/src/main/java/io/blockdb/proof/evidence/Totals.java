@@ -12,7 +12,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What a table has ever had in the first blocks of a ledger. It is a value in {@code _totals} (LEDGER.md, section Totals).
+ * What a table has ever had in the first blocks of a ledger. It is a value in {@code _totals} (LEDGER.md, section
+ * Totals).
  *
  * @param blocks the number of these blocks
  * @param entries the number of the table's puts and deletes in them

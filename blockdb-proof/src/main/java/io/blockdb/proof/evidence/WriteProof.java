@@ -15,8 +15,8 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The evidence that an author gets of its own batch or transaction (LEDGER.md, section Evidence of a write). An instance has
- * the right form, but {@link #verify} checks whether it is valid.
+ * The evidence that an author gets of its own batch or transaction (LEDGER.md, section Evidence of a write). An
+ * instance has the right form, but {@link #verify} checks whether it is valid.
  *
  * @param parts the batch with the receipt of its last entry; over shards, the parts of its bundle
  * @param request for a batch over shards, the receipt of its entry in {@code _requests}; otherwise null

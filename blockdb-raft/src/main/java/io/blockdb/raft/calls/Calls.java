@@ -32,8 +32,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets members call Java interfaces of each other over the Raft port. The methods of such an interface have different names,
- * declare {@link IOException}, and use the types that {@link WireCodec} knows. A call blocks a thread on both members.
+ * Lets members call Java interfaces of each other over the Raft port. The methods of such an interface have different
+ * names, declare {@link IOException}, and use the types that {@link WireCodec} knows. A call blocks a thread on both
+ * members.
  *
  * <p>Threading: any thread.
  */
@@ -61,8 +62,8 @@ public final class Calls {
     }
 
     /**
-     * Marks a method whose answer may have megabytes. Only a few such answers are made at once, because each takes several
-     * copies. The method must not call another one with this mark.
+     * Marks a method whose answer may have megabytes. Only a few such answers are made at once, because each takes
+     * several copies. The method must not call another one with this mark.
      */
     @Retention(RetentionPolicy.RUNTIME)
     public @interface LargeAnswer {}

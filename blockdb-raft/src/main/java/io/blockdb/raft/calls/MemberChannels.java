@@ -26,8 +26,8 @@ import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Connections to the other members, one for each address. They connect when they are used, and again after they broke. Each
- * call names the {@link RecipientId} that it is meant for.
+ * Connections to the other members, one for each address. They connect when they are used, and again after they broke.
+ * Each call names the {@link RecipientId} that it is meant for.
  */
 public final class MemberChannels implements AutoCloseable {
     /** A connection is tested after this silence, so that no call waits for ever for a machine that is gone. */

@@ -6,8 +6,8 @@ import io.blockdb.base.CorruptionException;
 import java.util.List;
 
 /**
- * How a server wants to get into a cluster. A founder reads it before it forms one, and a leader before it adds the server.
- * A later release may add cases.
+ * How a server wants to get into a cluster. A founder reads it before it forms one, and a leader before it adds the
+ * server. A later release may add cases.
  */
 public sealed interface MemberIntent {
     /** It is a member, or waits for something else. So others neither form a cluster beside it nor add it again. */

@@ -107,8 +107,8 @@ public final class PipelinedStream {
     /**
      * The other end of lines: takes the requests in the thread of the connection, and sends the answers in their order.
      *
-     * @param answers gets the caller's id in Raft, which is empty for an older release, and the request. Its future must
-     *     not fail
+     * @param answers gets the caller's id in Raft, which is empty for an older release, and the request. Its future
+     *     must not fail
      * @param needless whether nobody waits for an answer. Such answers are sent together, a moment later
      */
     public static ServerCallHandler<byte[], byte[]> answering(

@@ -14,8 +14,8 @@ import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The answers of a streaming call, received ahead of their reader. The iterator of gRPC asks for each answer only when the
- * last one was taken, which costs two changes of thread for each small block.
+ * The answers of a streaming call, received ahead of their reader. The iterator of gRPC asks for each answer only when
+ * the last one was taken, which costs two changes of thread for each small block.
  *
  * <p>Threading: one reader.
  */

@@ -24,8 +24,8 @@ public final class RaftPort {
     private RaftPort() {}
 
     /**
-     * Pipelined streams and direct appends are answered in the thread of their connection. Returns null for all other calls, which may wait and
-     * get a thread of gRPC.
+     * Pipelined streams and direct appends are answered in the thread of their connection. Returns null for all other
+     * calls, which may wait and get a thread of gRPC.
      */
     public static @Nullable Executor executorOf(ServerCall<?, ?> call, Metadata headers) {
         boolean direct = call.getMethodDescriptor().getType() == MethodType.BIDI_STREAMING
@@ -58,8 +58,8 @@ public final class RaftPort {
     }
 
     /**
-     * Refuses calls that are meant for another server, and the services with which clients of Ratis write and reconfigure.
-     * BlockDB has its own way for both, which checks what is asked for.
+     * Refuses calls that are meant for another server, and the services with which clients of Ratis write and
+     * reconfigure. BlockDB has its own way for both, which checks what is asked for.
      *
      * @param identities that of this server's replica of a shard
      */

@@ -1,4 +1,6 @@
-/** Calls between members: the port, its connections and their encryption, and how arguments and failures are encoded. */
+/**
+ * Calls between members: the port, its connections and their encryption, and how arguments and failures are encoded.
+ */
 @NullMarked
 package io.blockdb.raft.calls;
 

@@ -29,8 +29,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Copies blocks from one member to another. The receiver checks each block as if a stranger had sent it.
  *
- * <p>After the blocks comes a message of 24 bytes: term, index and number of blocks of the {@link AppliedPoint} that they reach. A
- * block is always longer.
+ * <p>After the blocks comes a message of 24 bytes: term, index and number of blocks of the {@link AppliedPoint} that
+ * they reach. A block is always longer.
  */
 public final class BlockTransfer {
     private static final Logger LOG = LoggerFactory.getLogger(BlockTransfer.class);
@@ -123,11 +123,12 @@ public final class BlockTransfer {
     }
 
     /**
-     * Fetches what a ledger lacks; returns the point of the sender's log that it then has reached. Nothing else may change the
-     * ledger meanwhile.
+     * Fetches what a ledger lacks; returns the point of the sender's log that it then has reached. Nothing else may
+     * change the ledger meanwhile.
      *
-     * <p>The sender leaves out a value that is erased during the transfer, and its erasure may lie after the point. Entries up
-     * to the erasure could not be applied without the value, so the transfer goes on until it has the erasure.
+     * <p>The sender leaves out a value that is erased during the transfer, and its erasure may lie after the point.
+     * Entries up to the erasure could not be applied without the value, so the transfer goes on until it has the
+     * erasure.
      *
      * @param others members that are asked if the source fails, for example at a damaged block. The source still sends
      *     the end

@@ -25,11 +25,11 @@ import org.slf4j.LoggerFactory;
  * Fetches blocks for a member that the leader's log no longer reaches, and then restarts its part of the group at the
  * point that they reach.
  *
- * <p>Ratis could install that point as a snapshot. But it completes that only while the same leader keeps asking, and it
- * keeps an empty file of the old log. Either leaves the member stuck.
+ * <p>Ratis could install that point as a snapshot. But it completes that only while the same leader keeps asking, and
+ * it keeps an empty file of the old log. Either leaves the member stuck.
  *
- * <p>The file {@code FETCHING} marks a transfer that has not ended, also after a crash. The ledger may then lack a value
- * whose erasure it does not have yet, so the member applies no entry.
+ * <p>The file {@code FETCHING} marks a transfer that has not ended, also after a crash. The ledger may then lack a
+ * value whose erasure it does not have yet, so the member applies no entry.
  *
  * <p>Threading: any thread.
  */
@@ -128,7 +128,10 @@ public final class SnapshotInstaller {
         });
     }
 
-    /** What clients wrote during a long transfer comes faster as blocks than as entries of the log, so it is fetched too. */
+    /**
+     * What clients wrote during a long transfer comes faster as blocks than as entries of the log, so it is fetched
+     * too.
+     */
     private AppliedPoint fetchBlocks() throws IOException {
         for (int transfers = 1; ; transfers++) {
             long begun = System.nanoTime();

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The time that the members agree on. All replicas of a server use it, for the times of blocks and for expiry.
  *
- * <p>It is the server's own clock if the last {@link ClockVote} has confirmed that. Otherwise, and if that clock has jumped
- * since, the monotonic clock continues the time of the vote.
+ * <p>It is the server's own clock if the last {@link ClockVote} has confirmed that. Otherwise, and if that clock has
+ * jumped since, the monotonic clock continues the time of the vote.
  *
  * <p>Threading: any thread.
  */
@@ -112,8 +112,8 @@ public final class AgreedClock implements Environment.Clock {
     }
 
     /**
-     * Accepts a jump of this server's clock if another member has the new time. A machine that was paused would otherwise vote
-     * for the time at which it stopped.
+     * Accepts a jump of this server's clock if another member has the new time. A machine that was paused would
+     * otherwise vote for the time at which it stopped.
      */
     public void confirmJump(List<ClockReading> others, long skew) {
         long jump = own.jumpMicros();

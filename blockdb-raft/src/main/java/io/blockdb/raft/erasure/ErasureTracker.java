@@ -22,7 +22,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds out on which members an erased value is gone. A member that is asked also begins to delete it from its Raft log.
+ * Finds out on which members an erased value is gone. A member that is asked also begins to delete it from its Raft
+ * log.
  *
  * <p>Threading: any thread.
  */
@@ -97,7 +98,8 @@ public final class ErasureTracker {
     }
 
     /**
-     * Waits until all members that answer have carried out an erasure, which this member has applied, or until the time is over.
+     * Waits until all members that answer have carried out an erasure, which this member has applied, or until the time
+     * is over.
      *
      * @param sequence of its entry in {@code _erasures}
      */

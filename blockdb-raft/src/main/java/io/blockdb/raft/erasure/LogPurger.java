@@ -26,8 +26,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deletes the part of this member's Raft log that its ledger has: now and then, and at once if it holds an erased value.
- * Between purges, its {@link LogCacheTrimmer} frees the memory of such entries.
+ * Deletes the part of this member's Raft log that its ledger has: now and then, and at once if it holds an erased
+ * value. Between purges, its {@link LogCacheTrimmer} frees the memory of such entries.
  *
  * <p>Threading: any thread.
  */
@@ -179,8 +179,8 @@ public final class LogPurger {
     /**
      * Begins to delete erased values from the log, if it holds any; returns at once.
      *
-     * @param asked an applied entry up to which another member wants the log gone. One that has restarted or joined does
-     *     not know where the erasure was, and names a later entry
+     * @param asked an applied entry up to which another member wants the log gone. One that has restarted or joined
+     *     does not know where the erasure was, and names a later entry
      */
     void eraseSoon(long asked) {
         requested.accumulateAndGet(asked, Math::max);
@@ -203,7 +203,9 @@ public final class LogPurger {
         }
     }
 
-    /** Waits until the members that answer have the log up to an index. Those that lack it would have to fetch blocks. */
+    /**
+     * Waits until the members that answer have the log up to an index. Those that lack it would have to fetch blocks.
+     */
     private boolean othersReach(long index) {
         long begin = System.nanoTime();
         while (isAnyBehind(index)) {

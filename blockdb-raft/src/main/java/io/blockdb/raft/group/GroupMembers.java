@@ -12,11 +12,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * The members of a group, as one entry of its log lists them.
  *
- * <p>A <i>vacancy</i> is a member between the two steps of its replacement: its old id has gone, and its new one is not added
- * yet. It counts in no majority of Raft. In all other respects it is a member that is down, so it keeps its keys and its shards.
+ * <p>A <i>vacancy</i> is a member between the two steps of its replacement: its old id has gone, and its new one is not
+ * added yet. It counts in no majority of Raft. In all other respects it is a member that is down, so it keeps its keys
+ * and its shards.
  *
- * <p>The vacancies must change in the same entry as the voters. So each voter carries them as its address for data streams.
- * BlockDB has no such streams, and older releases copy that field without reading it.
+ * <p>The vacancies must change in the same entry as the voters. So each voter carries them as its address for data
+ * streams. BlockDB has no such streams, and older releases copy that field without reading it.
  *
  * @param voters the members in Raft
  * @param vacancies each has a name, the address of its new server, and an id that no server has

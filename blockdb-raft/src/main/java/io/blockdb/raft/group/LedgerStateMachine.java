@@ -59,12 +59,12 @@ import org.slf4j.LoggerFactory;
 /**
  * The ledger as Ratis sees it: applies each committed entry of the log to the engine.
  *
- * <p>A block's position is the group's id, the term and the index of its entry. So the ledger itself says how far the log was
- * applied, and after a restart no entry is applied twice.
+ * <p>A block's position is the group's id, the term and the index of its entry. So the ledger itself says how far the
+ * log was applied, and after a restart no entry is applied twice.
  *
- * <p>If the disk is full or the index cannot be flushed, this member keeps its vote and tries the same entry again. Any other
- * failure to apply ends its part in the group ({@link Listener#failed}); the others go on. A failure must never be reported to Ratis
- * as a failed reply: Ratis would then apply the next entry, and the ledgers would differ.
+ * <p>If the disk is full or the index cannot be flushed, this member keeps its vote and tries the same entry again. Any
+ * other failure to apply ends its part in the group ({@link Listener#failed}); the others go on. A failure must never
+ * be reported to Ratis as a failed reply: Ratis would then apply the next entry, and the ledgers would differ.
  *
  * <p>Threading: Ratis calls most methods from its updater thread, {@link #startTransaction} from many.
  */
@@ -77,7 +77,10 @@ public final class LedgerStateMachine extends DurableStateMachine {
     /** A proposal up to this size is read sooner than another thread wakes up. */
     private static final int SMALL_BYTES = 8 << 10;
 
-    /** A follower reads up to this number of entries before their turn, if each is at most {@link #READ_AHEAD_BYTES} long. */
+    /**
+     * A follower reads up to this number of entries before their turn, if each is at most {@link #READ_AHEAD_BYTES}
+     * long.
+     */
     private static final int READ_AHEAD_ENTRIES = 4;
 
     private static final int READ_AHEAD_BYTES = 1 << 20;
@@ -98,15 +101,17 @@ public final class LedgerStateMachine extends DurableStateMachine {
         /** The log was applied up to an entry. No entry of an earlier term follows. */
         void reached(long term, long index);
 
-        /** Entries were passed over, such as because their blocks come from another member. Also called at each start. */
+        /**
+         * Entries were passed over, such as because their blocks come from another member. Also called at each start.
+         */
         void skipped();
 
         /** A block of this member differs from the leader's. */
         void differs();
 
         /**
-         * An entry cannot be applied now, and nothing was changed. Returns whether this member tries again; if not, it must leave its
-         * group, and {@link #failed} is not called.
+         * An entry cannot be applied now, and nothing was changed. Returns whether this member tries again; if not, it
+         * must leave its group, and {@link #failed} is not called.
          *
          * @param backlogBytes the memory of the entries that have arrived since the first attempt
          */
@@ -289,8 +294,8 @@ public final class LedgerStateMachine extends DurableStateMachine {
     }
 
     /**
-     * On a follower, when the entry is appended and not yet committed. An entry that is applied soon is read now, during its
-     * sync. Others are read when they are applied, so that a backlog is in memory only once.
+     * On a follower, when the entry is appended and not yet committed. An entry that is applied soon is read now,
+     * during its sync. Others are read when they are applied, so that a backlog is in memory only once.
      */
     @Override
     public TransactionContext startTransaction(LogEntryProto entry, RaftPeerRole role) {
@@ -427,8 +432,8 @@ public final class LedgerStateMachine extends DurableStateMachine {
     }
 
     /**
-     * Every proposal names the newest block of the leader, which must be this member's as well. If it is not, either may be wrong:
-     * the members find out while this one goes on.
+     * Every proposal names the newest block of the leader, which must be this member's as well. If it is not, either
+     * may be wrong: the members find out while this one goes on.
      */
     @GuardedBy("lock")
     private void compareWithLeader(ProposalHeader proposal) {
@@ -448,8 +453,8 @@ public final class LedgerStateMachine extends DurableStateMachine {
     }
 
     /**
-     * Index of the entry that made the newest block; -1 if this group did not make it. A transfer of blocks that broke off
-     * leaves it ahead of what Ratis has applied.
+     * Index of the entry that made the newest block; -1 if this group did not make it. A transfer of blocks that broke
+     * off leaves it ahead of what Ratis has applied.
      */
     private long indexOfHead() {
         LedgerPoint head = engine.head();
@@ -557,7 +562,10 @@ public final class LedgerStateMachine extends DurableStateMachine {
 
     // ---- Catching up
 
-    /** The future never completes: {@code SnapshotInstaller} replaces this state machine. Until then Ratis takes no entries. */
+    /**
+     * The future never completes: {@code SnapshotInstaller} replaces this state machine. Until then Ratis takes no
+     * entries.
+     */
     @Override
     public CompletableFuture<TermIndex> notifyInstallSnapshotFromLeader(RoleInfoProto role, TermIndex firstInLog) {
         String leader = role.getFollowerInfo().getLeaderInfo().getId().getAddress();

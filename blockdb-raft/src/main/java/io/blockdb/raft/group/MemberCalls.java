@@ -7,7 +7,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.apache.ratis.protocol.RaftPeer;
 
-/** The calls of {@link MemberService} by which members come and go. The simulation overrides them with its own network. */
+/**
+ * The calls of {@link MemberService} by which members come and go. The simulation overrides them with its own network.
+ */
 public class MemberCalls {
     public static final long ANSWER_MILLIS = 1_000;
     public static final long CHANGE_MILLIS = 30_000;
@@ -54,7 +56,9 @@ public class MemberCalls {
         MemberService.notifyRemoved(channels.to(member), DISMISS_MILLIS);
     }
 
-    /** Waits before a call is repeated. A member that stops interrupts its workers, and such a thread does not sleep. */
+    /**
+     * Waits before a call is repeated. A member that stops interrupts its workers, and such a thread does not sleep.
+     */
     public void pause(long millis) throws IOException {
         if (Thread.currentThread().isInterrupted()) {
             throw new InterruptedIOException("interrupted while the members were changed");

@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
  * @param times how long members wait for one another
  * @param directory the data directory
  * @param options how the database is opened
- * @param credentials a shared secret or a certificate; null: connections between members are neither encrypted nor checked
+ * @param credentials a shared secret or a certificate; null: connections between members are neither encrypted nor
+ *     checked
  * @param open whether the Raft port may listen beyond the loopback address without credentials
  * @param policy how the program protects the data from its clients. The others see it as {@link MemberStatus#policy}
  * @param ledgerId the only ledger whose cluster this member forms or joins, with shards that of shard 0; null: any

@@ -34,8 +34,8 @@ import org.jspecify.annotations.Nullable;
  * @param holdsErased whether its ledger or Raft log may still hold a value whose erasure it has applied
  * @param erasedBlocks a member with at least this many blocks has applied all erasures that this one knows
  * @param details what older releases do not say
- * @param upgraded ids in Raft of the members that it knows to be upgraded, its own included, as {@code PeerVersions} lists
- *     them; empty from an older release
+ * @param upgraded ids in Raft of the members that it knows to be upgraded, its own included, as {@code PeerVersions}
+ *     lists them; empty from an older release
  * @param level the highest level of the rules that it can apply
  * @param server its time and condition
  * @param policy as {@link MemberConfig#policy}; empty from an older release

@@ -43,15 +43,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What members ask each other besides Raft itself. Requests and answers are plain bytes; the service runs on the port of Ratis, so a
- * cluster needs one port, one set of certificates and one rule of access.
+ * What members ask each other besides Raft itself. Requests and answers are plain bytes; the service runs on the port
+ * of Ratis, so a cluster needs one port, one set of certificates and one rule of access.
  */
 public final class MemberService {
 
     private static final Logger LOG = LoggerFactory.getLogger(MemberService.class);
     private static final long FULL_WAIT_NANOS = 1_000_000;
 
-    /** Blocks that may wait for the connection. With gRPC's 32 KB, the next block is read only after the last one has left. */
+    /**
+     * Blocks that may wait for the connection. With gRPC's 32 KB, the next block is read only after the last one has
+     * left.
+     */
     private static final int SEND_AHEAD_BYTES = 4 << 20;
 
     private static final byte[] NOTHING = {};
@@ -94,7 +97,9 @@ public final class MemberService {
     public interface Handler {
         MemberInfo info() throws IOException;
 
-        /** As {@link #info}, from a leader that a majority has just confirmed, and whose list of members is committed. */
+        /**
+         * As {@link #info}, from a leader that a majority has just confirmed, and whose list of members is committed.
+         */
         MemberInfo confirm() throws IOException;
 
         /** As {@code GenerationMonitor.meet}. */
@@ -128,7 +133,10 @@ public final class MemberService {
         /** Adds or removes a member, if this member leads; returns when the change is committed. */
         void change(MembershipChange change) throws IOException;
 
-        /** As {@link #change}, for a server that replaces the member of its name. Returns false if that member was removed. */
+        /**
+         * As {@link #change}, for a server that replaces the member of its name. Returns false if that member was
+         * removed.
+         */
         boolean replace(MembershipChange change) throws IOException;
 
         /** Has this server join the cluster of the member with a Raft address; returns at once. */
@@ -149,7 +157,9 @@ public final class MemberService {
         /** This member's checkpoint of the blocks that another member has signed. */
         byte[] cosign(byte[] note) throws IOException;
 
-        /** As {@link #cosign}, before the caller has signed. Its report counts for the majority that must have the root. */
+        /**
+         * As {@link #cosign}, before the caller has signed. Its report counts for the majority that must have the root.
+         */
         byte[] sign(RootReport caller) throws IOException;
 
         /** How far this member has carried out an erasure; see {@code ErasureTracker}. */

@@ -136,7 +136,10 @@ public final class MemberThreads {
         unfinished++;
     }
 
-    /** Runs a task in a worker after some time. It runs even if this replica has stopped, so that it can answer those who wait. */
+    /**
+     * Runs a task in a worker after some time. It runs even if this replica has stopped, so that it can answer those
+     * who wait.
+     */
     public void schedule(long nanos, Runnable task) {
         Runnable start = () -> {
             try {

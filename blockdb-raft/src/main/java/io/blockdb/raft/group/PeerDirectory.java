@@ -23,8 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks other servers what they hold, and remembers what the members have said. The Raft configuration is the only list of
- * the members; what else is known of them, they say themselves. The simulation overrides {@link #infoAt}.
+ * Asks other servers what they hold, and remembers what the members have said. The Raft configuration is the only list
+ * of the members; what else is known of them, they say themselves. The simulation overrides {@link #infoAt}.
  *
  * <p>Threading: any thread.
  */

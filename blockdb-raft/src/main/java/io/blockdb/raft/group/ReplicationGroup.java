@@ -33,10 +33,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * The Raft group of one shard, once this process belongs to it. A cluster without shards has only shard 0.
  *
- * <p>A peer id is the member's name, a tilde and a random part: a member whose directory was emptied must not vote as if it
- * remembered, so it comes back under another id.
+ * <p>A peer id is the member's name, a tilde and a random part: a member whose directory was emptied must not vote as
+ * if it remembered, so it comes back under another id.
  *
- * <p>Threading: any thread. The simulation overrides the methods that call Ratis; {@code GroupContract} compares the two.
+ * <p>Threading: any thread. The simulation overrides the methods that call Ratis; {@code GroupContract} compares the
+ * two.
  */
 public class ReplicationGroup {
     private static final long CHANGE_TIMEOUT_MILLIS = 30_000;
@@ -371,7 +372,8 @@ public class ReplicationGroup {
     /**
      * The list that the next change starts from.
      *
-     * @throws IOException unless this member leads, has committed an entry of its term, and has committed the last change
+     * @throws IOException unless this member leads, has committed an entry of its term, and has committed the last
+     *     change
      */
     public GroupMembers committedMembers() throws IOException {
         return GroupMembers.decode(Divisions.committedMembers(requireDivision()));
@@ -380,8 +382,8 @@ public class ReplicationGroup {
     /**
      * Changes the members; only on the leader. Returns when the change is committed.
      *
-     * <p>At most one id may come or go. A new leader of Ratis uses the new list alone, even if the joint list was never committed.
-     * So each majority of the new list must have a member in common with each majority of the old one.
+     * <p>At most one id may come or go. A new leader of Ratis uses the new list alone, even if the joint list was never
+     * committed. So each majority of the new list must have a member in common with each majority of the old one.
      *
      * @param current the {@link #committedMembers} as they must be now
      */
@@ -412,7 +414,9 @@ public class ReplicationGroup {
                 .build();
     }
 
-    /** Makes this member a candidate now, unless a newer term has begun. A leader sends the same request to hand over. */
+    /**
+     * Makes this member a candidate now, unless a newer term has begun. A leader sends the same request to hand over.
+     */
     public void campaign(RaftPeerId formerLeader) throws IOException {
         RaftServer.Division division = division();
         if (division == null || !division.getInfo().isFollower()) {

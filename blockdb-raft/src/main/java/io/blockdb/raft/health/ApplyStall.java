@@ -12,9 +12,9 @@ import org.slf4j.LoggerFactory;
 /**
  * What a member does while it cannot apply entries, because its disk is full or its index cannot be flushed.
  *
- * <p>A follower keeps its vote, stores further entries in its Raft log, and tries again. A leader gives up the lead by leaving its
- * group for a moment. A member leaves its group for longer if its disk has no room for the Raft log, or its heap none for the
- * entries that wait.
+ * <p>A follower keeps its vote, stores further entries in its Raft log, and tries again. A leader gives up the lead by
+ * leaving its group for a moment. A member leaves its group for longer if its disk has no room for the Raft log, or its
+ * heap none for the entries that wait.
  *
  * <p>Threading: any thread.
  */

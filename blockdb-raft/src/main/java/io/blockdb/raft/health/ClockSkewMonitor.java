@@ -94,7 +94,9 @@ public final class ClockSkewMonitor {
         }
     }
 
-    /** Shard 0 votes for the server, because every member holds it. A server that is not in it asks all that it knows. */
+    /**
+     * Shard 0 votes for the server, because every member holds it. A server that is not in it asks all that it knows.
+     */
     public void vote() {
         Collection<RaftPeer> voters = group.peers();
         if (voters.stream().noneMatch(group::isSelf)) {
@@ -150,7 +152,10 @@ public final class ClockSkewMonitor {
                 .map(info -> new TimedAnswer(info.nodeId(), info.time(), info.server(), asked, System.nanoTime()));
     }
 
-    /** After a recovery, a member's address may lead to another generation. Its clock must not hide that this one has slept. */
+    /**
+     * After a recovery, a member's address may lead to another generation. Its clock must not hide that this one has
+     * slept.
+     */
     private boolean isOfAnotherCluster(MemberInfo server) {
         RaftGroupId id = group.id();
         return id != null && server.group() != null && !id.getUuid().equals(server.group());

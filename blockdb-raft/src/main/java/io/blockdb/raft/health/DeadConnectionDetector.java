@@ -10,8 +10,8 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 
 /**
- * Replaces connections of Ratis that may have died without a reset, as when a machine fails and returns elsewhere. Ratis
- * does not test its connections, so it would wait until the kernel gives up.
+ * Replaces connections of Ratis that may have died without a reset, as when a machine fails and returns elsewhere.
+ * Ratis does not test its connections, so it would wait until the kernel gives up.
  *
  * <p>Threading: one thread.
  */

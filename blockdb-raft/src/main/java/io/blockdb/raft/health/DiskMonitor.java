@@ -9,10 +9,11 @@ import org.slf4j.LoggerFactory;
 /**
  * Notices that the disk of a replica hangs, fails or is full.
  *
- * <p>It counts its own checks and not the time. So a process that is paused, or gets no processor, does not blame its disk.
+ * <p>It counts its own checks and not the time. So a process that is paused, or gets no processor, does not blame its
+ * disk.
  *
- * <p>Threading: {@link #check} and {@link #measureRoom} each in one thread at a time; the other methods in any. Only {@link
- * #measureRoom} waits for the disk.
+ * <p>Threading: {@link #check} and {@link #measureRoom} each in one thread at a time; the other methods in any. Only
+ * {@link #measureRoom} waits for the disk.
  */
 public final class DiskMonitor {
     /** The time between two calls of {@link #check}. */
@@ -21,7 +22,10 @@ public final class DiskMonitor {
     private static final Logger LOG = LoggerFactory.getLogger(DiskMonitor.class);
     private static final long SYNC_MILLIS_MAX = 4_000;
 
-    /** A disk that has hung counts as slow for this many checks, so that it does not get the lead back between two syncs. */
+    /**
+     * A disk that has hung counts as slow for this many checks, so that it does not get the lead back between two
+     * syncs.
+     */
     private static final int SLOW_CHECKS = 20;
 
     /** The leader stops proposing while all that is under way still fits. */

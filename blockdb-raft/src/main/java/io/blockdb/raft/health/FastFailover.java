@@ -25,9 +25,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Starts an election as soon as the leader's process has ended, without waiting for the election timeout.
  *
- * <p>The leader's machine then closes its connections and refuses new ones. Each follower that sees both asks the others
- * for their logs, and only the one with the longest log becomes a candidate. A wrong guess costs an election and no data.
- * A leader that is only silent is left to the timeout.
+ * <p>The leader's machine then closes its connections and refuses new ones. Each follower that sees both asks the
+ * others for their logs, and only the one with the longest log becomes a candidate. A wrong guess costs an election and
+ * no data. A leader that is only silent is left to the timeout.
  *
  * <p>Threading: any thread.
  */

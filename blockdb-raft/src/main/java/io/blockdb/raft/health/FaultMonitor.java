@@ -205,8 +205,8 @@ public final class FaultMonitor {
     }
 
     /**
-     * Ratis closes a division whose election timeout ends while its list of members lacks it, because it joins or leaves. The next
-     * leader may need its vote, so the division must come back with the same id and log.
+     * Ratis closes a division whose election timeout ends while its list of members lacks it, because it joins or
+     * leaves. The next leader may need its vote, so the division must come back with the same id and log.
      */
     private void reopen() {
         String name = GroupIds.name(group.shard());

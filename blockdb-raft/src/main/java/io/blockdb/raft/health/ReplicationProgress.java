@@ -16,9 +16,9 @@ import org.apache.ratis.protocol.RaftPeer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Notices that this member does not follow its leader, whatever the cause is. It asks the leader where the log ends, and
- * measures how long this member needs to apply it that far. The question does not go through Ratis, so it also works if
- * Ratis is stuck.
+ * Notices that this member does not follow its leader, whatever the cause is. It asks the leader where the log ends,
+ * and measures how long this member needs to apply it that far. The question does not go through Ratis, so it also
+ * works if Ratis is stuck.
  *
  * <p>Threading: {@link #check} in one thread; the other methods in any.
  */
@@ -26,7 +26,9 @@ final class ReplicationProgress {
     /** A member that needs longer to reach the leader is reported. */
     private static final long BEHIND_MILLIS = 5_000;
 
-    /** A member that waits for its own index is busy, and a restart of Raft would not help. After this time it hangs. */
+    /**
+     * A member that waits for its own index is busy, and a restart of Raft would not help. After this time it hangs.
+     */
     private static final long BUSY_MILLIS_MAX = 60_000;
 
     private static final long ANSWER_MILLIS = 2_000;

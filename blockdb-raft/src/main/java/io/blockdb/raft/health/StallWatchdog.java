@@ -7,8 +7,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Repairs a member that makes no {@link ReplicationProgress} for a cause that nobody knows yet. First it opens new connections. If that
- * does not help, it restarts this member's part of the Raft group. Then it begins again.
+ * Repairs a member that makes no {@link ReplicationProgress} for a cause that nobody knows yet. First it opens new
+ * connections. If that does not help, it restarts this member's part of the Raft group. Then it begins again.
  *
  * <p>Threading: {@link #check} in one thread at a time; the other methods in any.
  */

@@ -11,11 +11,11 @@ import org.apache.ratis.protocol.RaftGroupId;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How far a member has applied the log of its group, with the ledger synced that far. Ratis calls this a snapshot: it replays the
- * log from the next entry on, and may delete what comes before.
+ * How far a member has applied the log of its group, with the ledger synced that far. Ratis calls this a snapshot: it
+ * replays the log from the next entry on, and may delete what comes before.
  *
- * <p>The file {@code APPLIED} holds the group's id (16 bytes), term, index and blocks (8 bytes each), and a CRC32C of these (4
- * bytes). It is replaced as a whole.
+ * <p>The file {@code APPLIED} holds the group's id (16 bytes), term, index and blocks (8 bytes each), and a CRC32C of
+ * these (4 bytes). It is replaced as a whole.
  *
  * @param term term of the last entry that was applied
  * @param index its index in the log

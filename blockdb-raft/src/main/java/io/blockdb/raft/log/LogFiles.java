@@ -10,8 +10,8 @@ import java.util.regex.Pattern;
 import org.apache.ratis.protocol.RaftGroupId;
 
 /**
- * The files of the Raft logs. Each group has a directory that is named by its id. Its folder {@code current} has the files
- * {@code log_FIRST-LAST}, and the one that is being written, {@code log_inprogress_FIRST}.
+ * The files of the Raft logs. Each group has a directory that is named by its id. Its folder {@code current} has the
+ * files {@code log_FIRST-LAST}, and the one that is being written, {@code log_inprogress_FIRST}.
  */
 public final class LogFiles {
     private static final Pattern FILE_NAME = Pattern.compile("log_(?:inprogress_)?(\\d+)(?:-\\d+)?");

@@ -15,15 +15,15 @@ import java.util.List;
 /**
  * Several proposals of one term as one entry of the Raft log, which makes one block.
  *
- * <p>The entry is an ordinary proposal with the number 0, which no proposer uses. It has the batches of all its sources in their
- * order, and one more batch, the trailer. The trailer is a put whose value lists the sources:
+ * <p>The entry is an ordinary proposal with the number 0, which no proposer uses. It has the batches of all its sources
+ * in their order, and one more batch, the trailer. The trailer is a put whose value lists the sources:
  *
  * <pre>
  *   for each source: i64 proposer | i64 number | varint batches
  * </pre>
  *
- * <p>The put goes to a system table, so the rules of every release refuse it. A release that knows nothing of merging therefore
- * makes the same block.
+ * <p>The put goes to a system table, so the rules of every release refuse it. A release that knows nothing of merging
+ * therefore makes the same block.
  *
  * @param batches without the trailer
  */

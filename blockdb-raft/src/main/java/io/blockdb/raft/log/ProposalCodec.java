@@ -38,14 +38,14 @@ import org.jspecify.annotations.Nullable;
  *     and then for each operation: u8 type | its fields in the order of {@link #write} | u8 length of the salt | salt
  * </pre>
  *
- * <p>The type 27 has no fields, and counts as a condition. A batch without it is decided {@link Batch#byFormerRules by the former
- * rules}, as it was when older releases proposed it. The type 35 counts as a condition too, and has a {@link
- * Batch.RuleCheck}: varint entries | varint violations | a varint for each. The type 40 is like 27: a batch without it {@link
- * Batch#countingDeletedKeys counts the deleted keys} of its ranges.
+ * <p>The type 27 has no fields, and counts as a condition. A batch without it is decided
+ * {@link Batch#byFormerRules by the former rules}, as it was when older releases proposed it. The type 35 counts as a
+ * condition too, and has a {@link Batch.RuleCheck}: varint entries | varint violations | a varint for each. The type 40
+ * is like 27: a batch without it {@link Batch#countingDeletedKeys counts the deleted keys} of its ranges.
  *
- * <p>A text and an array of bytes begin with their length as a varint. Members of different releases read each other's entries, so
- * a type never changes; a new one gets the next number. A member that does not know a type stops there until it is
- * updated, so it never decides otherwise than the others.
+ * <p>A text and an array of bytes begin with their length as a varint. Members of different releases read each other's
+ * entries, so a type never changes; a new one gets the next number. A member that does not know a type stops there
+ * until it is updated, so it never decides otherwise than the others.
  */
 public final class ProposalCodec {
     private static final int PUT = 1;

@@ -6,7 +6,10 @@ import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.jspecify.annotations.Nullable;
 
-/** The position of a block that a cluster has made: the group's id (16 bytes), and the term and index of the entry (8 each). */
+/**
+ * The position of a block that a cluster has made: the group's id (16 bytes), and the term and index of the entry (8
+ * each).
+ */
 public final class RaftPositions {
     private RaftPositions() {}
 

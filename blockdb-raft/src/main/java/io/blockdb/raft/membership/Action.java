@@ -5,7 +5,9 @@ import io.blockdb.raft.log.AppliedPoint;
 import io.blockdb.raft.membership.RaftDirectory.Marker;
 import org.apache.ratis.protocol.RaftGroupId;
 
-/** A step that {@link Lifecycle} asks for, and {@link LifecycleRunner} carries out. The process may crash after each. */
+/**
+ * A step that {@link Lifecycle} asks for, and {@link LifecycleRunner} carries out. The process may crash after each.
+ */
 sealed interface Action {
     /** Whether its result is the next event. */
     default boolean hasResult() {

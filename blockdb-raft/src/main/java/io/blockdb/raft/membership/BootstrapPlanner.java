@@ -15,13 +15,14 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides how a node that belongs to no group gets into one. Every node asks all others what they hold, again and again:
+ * Decides how a node that belongs to no group gets into one. Every node asks all others what they hold, again and
+ * again:
  *
  * <ul>
  *   <li>If one belongs to a group, the node joins that; of several generations the newest that has not lost.
- *   <li>If all have answered and none does, one node forms the group and the others join it: the one with the longest ledger, and of
- *       equal ones the one with the smallest name. After a recovery, the best {@link FormerLog} is applied before. That node
- *       goes on only if all others wait for it, and none has another history.
+ *   <li>If all have answered and none does, one node forms the group and the others join it: the one with the longest
+ *       ledger, and of equal ones the one with the smallest name. After a recovery, the best {@link FormerLog} is
+ *       applied before. That node goes on only if all others wait for it, and none has another history.
  *   <li>Otherwise it waits: a node that does not answer may hold the ledger.
  * </ul>
  */
@@ -147,8 +148,8 @@ public final class BootstrapPlanner {
     }
 
     /**
-     * A peer without a group may have been wiped, and be on its way into a cluster that the founder does not know. So each must
-     * say that it waits for the founder, or that it joins one of these servers. Release 0.1 says nothing.
+     * A peer without a group may have been wiped, and be on its way into a cluster that the founder does not know. So
+     * each must say that it waits for the founder, or that it joins one of these servers. Release 0.1 says nothing.
      */
     static void requireAwaited(MemberInfo founder, List<MemberInfo> peers) throws IOException {
         List<String> founders = new ArrayList<>(List.of(founder.raftAddress()));
@@ -165,7 +166,8 @@ public final class BootstrapPlanner {
     }
 
     /**
-     * Servers that have all lost their volumes must not begin another ledger, and an empty one must not copy a foreign ledger.
+     * Servers that have all lost their volumes must not begin another ledger, and an empty one must not copy a foreign
+     * ledger.
      *
      * @param expected null if any ledger will do
      * @param source the server that would form the cluster, or a member of the cluster to join
@@ -189,7 +191,9 @@ public final class BootstrapPlanner {
                                 + " 'blockdb-cli restore' there");
     }
 
-    /** Each of two histories may have acknowledged writes that the other lacks, so only the operator may give one up. */
+    /**
+     * Each of two histories may have acknowledged writes that the other lacks, so only the operator may give one up.
+     */
     public static void requireOneHistory(MemberInfo founder, LifecycleRunner.Replica ledger, List<MemberInfo> nodes)
             throws IOException {
         for (MemberInfo node : nodes) {

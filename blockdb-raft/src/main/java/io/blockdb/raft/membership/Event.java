@@ -7,7 +7,8 @@ import org.apache.ratis.protocol.RaftGroupId;
 /** What a replica learns: the result of an {@link Action}, or a request from another thread. */
 sealed interface Event {
     /**
-     * What the markers and the group say now. Each round begins with it, so a failed round continues as a crashed one does.
+     * What the markers and the group say now. Each round begins with it, so a failed round continues as a crashed one
+     * does.
      *
      * @param voters how many members the replica's own list has
      * @param listed whether it is one of them

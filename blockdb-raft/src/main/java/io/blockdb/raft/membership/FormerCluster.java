@@ -124,7 +124,8 @@ public final class FormerCluster {
     }
 
     /**
-     * A member may give up its votes and logs only if each of its groups works without it. Names one that does not, or returns null.
+     * A member may give up its votes and logs only if each of its groups works without it. Names one that does not, or
+     * returns null.
      *
      * @param counts whether the group of a log may rely on the leader of the second group
      */

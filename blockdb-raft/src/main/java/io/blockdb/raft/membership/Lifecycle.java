@@ -97,7 +97,9 @@ record Lifecycle(String nodeId, int shard, int founders) {
                 .then(Command.BEGIN_SERVING);
     }
 
-    /** The result of an action arrives only in a phase that starts this action. The other events can come at any time. */
+    /**
+     * The result of an action arrives only in a phase that starts this action. The other events can come at any time.
+     */
     private static boolean canHappen(Event event, MemberState state) {
         if (event instanceof Event.NotInvited || event instanceof Event.Planned) {
             return seeksGroup(state);
@@ -134,8 +136,8 @@ record Lifecycle(String nodeId, int shard, int founders) {
     }
 
     /**
-     * A server cannot tell members that are down from members that have removed it and then left. In that case no member knows
-     * it any more, so only the operator can name one.
+     * A server cannot tell members that are down from members that have removed it and then left. In that case no
+     * member knows it any more, so only the operator can name one.
      */
     private String advice(Event.Observed seen) {
         boolean follows = seen.listed() && (seen.hasLeader() || seen.voters() == 1);
@@ -241,8 +243,8 @@ record Lifecycle(String nodeId, int shard, int founders) {
     }
 
     /**
-     * A member that was cut off when it was removed finds out here. One that has started during its removal has no election
-     * timer, so it never misses the leader.
+     * A member that was cut off when it was removed finds out here. One that has started during its removal has no
+     * election timer, so it never misses the leader.
      */
     private Transition watchLeader(Serving state, Event.Observed seen) {
         if (seen.hasLeader() && seen.listed()) {

@@ -54,10 +54,15 @@ public final class LifecycleRunner {
      */
     private volatile @Nullable String invitation;
 
-    /** Raft address of the leader that this replica has last heard of; empty before that. Only {@link #round} uses it. */
+    /**
+     * Raft address of the leader that this replica has last heard of; empty before that. Only {@link #round} uses it.
+     */
     private String leader = "";
 
-    /** How {@link #round} logs a reason to wait. Until this member has served, the program that starts it shows the reasons. */
+    /**
+     * How {@link #round} logs a reason to wait. Until this member has served, the program that starts it shows the
+     * reasons.
+     */
     private Level waitLogLevel = Level.DEBUG;
 
     /** The actions on the ledger, and on the other parts of the server. */
@@ -75,7 +80,9 @@ public final class LifecycleRunner {
 
         long nextGeneration();
 
-        /** Whether the ledger has the newest block of a server, which has at least one block and no more than this one. */
+        /**
+         * Whether the ledger has the newest block of a server, which has at least one block and no more than this one.
+         */
         boolean hasHeadOf(MemberInfo server) throws IOException;
 
         /** @throws MemberRefusedException unless the ledger is the beginning of a member's */
@@ -86,7 +93,10 @@ public final class LifecycleRunner {
 
         void recordPoint(RaftGroupId group, AppliedPoint point) throws IOException;
 
-        /** Returns once it has applied all that was committed, a majority has the same ledger, and no cluster replaces it. */
+        /**
+         * Returns once it has applied all that was committed, a majority has the same ledger, and no cluster replaces
+         * it.
+         */
         void catchUp() throws IOException;
 
         void beginServing();
@@ -196,7 +206,9 @@ public final class LifecycleRunner {
         invitation = raftAddress;
     }
 
-    /** Leaves the group, which has removed this member. The ledger stays. An earlier invitation must not bring it back. */
+    /**
+     * Leaves the group, which has removed this member. The ledger stays. An earlier invitation must not bring it back.
+     */
     public void leave() throws IOException {
         invitation = null;
         synchronized (this) {
@@ -358,7 +370,10 @@ public final class LifecycleRunner {
         return info;
     }
 
-    /** Null unless a running member has this server's name. The refusal lasts, or it would replace that member at its next restart. */
+    /**
+     * Null unless a running member has this server's name. The refusal lasts, or it would replace that member at its
+     * next restart.
+     */
     private @Nullable Event refusalOfNamesake(MemberInfo ofLeader) {
         for (Voter member : shard == 0 ? ofLeader.details().voters() : List.<Voter>of()) {
             MemberInfo running = member.nodeId().equals(config.nodeId())
@@ -390,7 +405,10 @@ public final class LifecycleRunner {
                         || peers.fetchInfo(ReplicationGroup.peer(member.peerId(), member.raftAddress())) == null);
     }
 
-    /** Raft addresses of the leaders that the members of this group name. They may have joined after this one was cut off. */
+    /**
+     * Raft addresses of the leaders that the members of this group name. They may have joined after this one was cut
+     * off.
+     */
     private List<String> leaders() {
         Set<String> asked = others();
         if (!leader.isEmpty()) {

@@ -31,7 +31,9 @@ public sealed interface MemberState {
     /** It fetches the ledger of a group. */
     record Copying(String waitingFor) implements MemberState {}
 
-    /** It has entered a group whose leader may not have added it yet. The failure is that of its last request, or empty. */
+    /**
+     * It has entered a group whose leader may not have added it yet. The failure is that of its last request, or empty.
+     */
     record Joining(String failure) implements MemberState {
         @Override
         public String waitingFor() {

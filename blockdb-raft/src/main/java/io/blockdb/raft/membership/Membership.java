@@ -212,8 +212,8 @@ public final class Membership {
     // ---- Changing, on the leader
 
     /**
-     * Hands over a lead for which this member is not fit. Ratis refuses a transfer until the first entry of the term and
-     * each change of the members are committed, which a disk that hangs prevents. Only stepping down would not do,
+     * Hands over a lead for which this member is not fit. Ratis refuses a transfer until the first entry of the term
+     * and each change of the members are committed, which a disk that hangs prevents. Only stepping down would not do,
      * because the former leader usually wins again.
      */
     public void giveUpLead(boolean diskHangs) {
@@ -277,8 +277,8 @@ public final class Membership {
     }
 
     /**
-     * Adds or removes a member. Returns when the change is committed. Removing a member that is gone already succeeds, because the
-     * request may be repeated.
+     * Adds or removes a member. Returns when the change is committed. Removing a member that is gone already succeeds,
+     * because the request may be repeated.
      *
      * @throws MemberRefusedException if the change is not possible, and why
      * @throws IOException if it is to be asked for again, perhaps of another leader
@@ -334,8 +334,8 @@ public final class Membership {
     }
 
     /**
-     * First each voter that has the newcomer's name or address becomes a vacancy. Then the newcomer is added. Each step is a change
-     * of its own. The newcomer repeats its request, so the next leader goes on where this one has stopped.
+     * First each voter that has the newcomer's name or address becomes a vacancy. Then the newcomer is added. Each step
+     * is a change of its own. The newcomer repeats its request, so the next leader goes on where this one has stopped.
      */
     private void commitAddition(GroupMembers before, MembershipChange change) throws IOException {
         assert Thread.holdsLock(this) : "one change at a time";
@@ -378,8 +378,8 @@ public final class Membership {
     }
 
     /**
-     * A request may arrive after its sender has joined and was removed or replaced. A server that knows no members has never
-     * joined. Any other must say that it still asks, unless its release says nothing.
+     * A request may arrive after its sender has joined and was removed or replaced. A server that knows no members has
+     * never joined. Any other must say that it still asks, unless its release says nothing.
      */
     private static void requireStillAsking(MemberInfo server) throws IOException {
         boolean asks = server.members().isEmpty()
@@ -417,8 +417,8 @@ public final class Membership {
     }
 
     /**
-     * A name is free if no other server answers to it. A shard follows the cluster, so there an id that the cluster has given up
-     * is gone, even if its machine has returned.
+     * A name is free if no other server answers to it. A shard follows the cluster, so there an id that the cluster has
+     * given up is gone, even if its machine has returned.
      */
     private void requireGone(@Nullable RaftPeer known, MembershipChange change) throws MemberRefusedException {
         if (known == null || (group.shard() > 0 && !inCluster.test(known))) {

@@ -35,23 +35,26 @@ import org.slf4j.LoggerFactory;
 /**
  * The directory {@code raft/} of a server: its id in Raft, and the markers and logs of its replicas.
  *
- * <p>A server keeps its id as long as it keeps its votes and its logs. It gets a new one if it has lost them, if its address
- * has changed, and after {@code cluster recover}.
+ * <p>A server keeps its id as long as it keeps its votes and its logs. It gets a new one if it has lost them, if its
+ * address has changed, and after {@code cluster recover}.
  *
  * <p>Threading: any thread, once shard 0 is {@linkplain #open open}.
  */
 public final class RaftDirectory {
     private static final Logger LOG = LoggerFactory.getLogger(RaftDirectory.class);
 
-    /** The files that say where a member is in its life. Each replica has the first five, and only shard 0 the others. */
+    /**
+     * The files that say where a member is in its life. Each replica has the first five, and only shard 0 the others.
+     */
     public enum Marker {
         REMOVED,
         FORMING,
         /** It has entered a group, and must ask to be added. */
         ENTERING,
         /**
-         * It joins in place of the member of its name. If an operator removes that member meanwhile, it must not join as a new
-         * one. The lines are the id of the group and the addresses of its members, because the one that it knows may fail.
+         * It joins in place of the member of its name. If an operator removes that member meanwhile, it must not join
+         * as a new one. The lines are the id of the group and the addresses of its members, because the one that it
+         * knows may fail.
          */
         REPLACING,
         /** As {@code SnapshotInstaller} describes. */
@@ -93,7 +96,8 @@ public final class RaftDirectory {
     }
 
     /**
-     * Prepares the files of a replica. Shard 0 comes first. Its database must be open, because that lock protects the files.
+     * Prepares the files of a replica. Shard 0 comes first. Its database must be open, because that lock protects the
+     * files.
      *
      * @throws IOException if the directory belongs to another node, or if this server must not start as it is
      */
@@ -117,9 +121,9 @@ public final class RaftDirectory {
     // ---- Markers
 
     /**
-     * The state in which a replica goes on. A marker that does not fit is stale, because a crash can come between a marker and
-     * its step. Also, releases up to 0.3.0 keep {@code REMOVED} until a member that was taken back serves. So only the leader
-     * can say whether a replica with a log was removed.
+     * The state in which a replica goes on. A marker that does not fit is stale, because a crash can come between a
+     * marker and its step. Also, releases up to 0.3.0 keep {@code REMOVED} until a member that was taken back serves.
+     * So only the leader can say whether a replica with a log was removed.
      *
      * @param inGroup whether Ratis has its log
      * @param knowsMembers whether that log has a list of members. The first releases wrote no {@code ENTERING}
@@ -309,7 +313,9 @@ public final class RaftDirectory {
         unmark(0, Marker.RECOVER);
     }
 
-    /** A log may have the only copy of an acknowledged write, unless its group or a successor has a leader without it. */
+    /**
+     * A log may have the only copy of an acknowledged write, unless its group or a successor has a leader without it.
+     */
     private void requireDispensable(List<Path> logs) throws IOException {
         boolean lost = has(0, Marker.SUPERSEDED);
         String group = FormerCluster.findLeaderless(

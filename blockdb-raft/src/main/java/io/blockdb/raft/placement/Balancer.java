@@ -19,8 +19,9 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Makes the moves of {@link ClusterTopology#plan}. It runs on the leader of shard 0 and stores nothing, so the next leader goes on
- * where it has stopped. One replica is copied at a time, and the old one leaves only when the new one serves.
+ * Makes the moves of {@link ClusterTopology#plan}. It runs on the leader of shard 0 and stores nothing, so the next
+ * leader goes on where it has stopped. One replica is copied at a time, and the old one leaves only when the new one
+ * serves.
  *
  * <p>Threading: one thread at a time.
  */
@@ -34,7 +35,9 @@ public final class Balancer {
     /** A change of the leader holds up writes, so a shard has one at most this often. */
     private static final long LEAD_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    /** Members refuse a move during an election or another move. So a move is reported once it has failed for this long. */
+    /**
+     * Members refuse a move during an election or another move. So a move is reported once it has failed for this long.
+     */
     private static final long FAILING_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private final Calls calls;

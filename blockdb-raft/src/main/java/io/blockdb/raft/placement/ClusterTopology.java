@@ -60,7 +60,9 @@ public record ClusterTopology(List<Voter> members, List<ReplicaStatus> replicas)
                 .orElse(List.of());
     }
 
-    /** The steps that are left until every shard is in its place. Shards with the fewest serving replicas come first. */
+    /**
+     * The steps that are left until every shard is in its place. Shards with the fewest serving replicas come first.
+     */
     public List<RebalanceMove> plan(ShardLayout layout) {
         if (members.isEmpty()) {
             return List.of();

@@ -31,7 +31,8 @@ public interface Holder {
     List<String> brokenTransactions(int shard, List<Long> entries) throws IOException;
 
     /**
-     * What its replica of a shard has of the first of some transactions, in their order. The caller asks again for the rest.
+     * What its replica of a shard has of the first of some transactions, in their order. The caller asks again for the
+     * rest.
      *
      * @param entries how many entries each shard has
      */

@@ -19,9 +19,9 @@ import java.util.stream.IntStream;
 /**
  * Which members should hold and lead each shard: a pure function of their names.
  *
- * <p>All members hold shard 0, because it has the principals and its group is the list of the members. For the others, each
- * pair of a shard and a member has a score from a hash. The best pairs are chosen first, as long as the member has room. So few
- * replicas move when a member comes or goes, and the members differ by one replica at most.
+ * <p>All members hold shard 0, because it has the principals and its group is the list of the members. For the others,
+ * each pair of a shard and a member has a score from a hash. The best pairs are chosen first, as long as the member has
+ * room. So few replicas move when a member comes or goes, and the members differ by one replica at most.
  */
 public final class Placement {
     private final List<String> members;

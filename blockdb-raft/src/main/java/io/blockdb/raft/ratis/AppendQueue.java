@@ -15,9 +15,9 @@ import org.apache.ratis.server.raftlog.RaftLog;
 /**
  * Passes a leader's entries to Ratis, so that a successful answer names only entries that are on this follower's disk.
  *
- * <p>Change "one append at a time": a request waits until the one before has its answer. During a truncation, Ratis takes the cut
- * entries for synced, and would confirm new entries at their indexes unwritten. A request that finds the queue empty stays in
- * the caller's thread.
+ * <p>Change "one append at a time": a request waits until the one before has its answer. During a truncation, Ratis
+ * takes the cut entries for synced, and would confirm new entries at their indexes unwritten. A request that finds the
+ * queue empty stays in the caller's thread.
  *
  * <p>Threading: any thread.
  */
@@ -63,7 +63,10 @@ final class AppendQueue {
         }
     }
 
-    /** Sends a request without its entries, so that Ratis stores the term and becomes a follower. False if it refuses the leader. */
+    /**
+     * Sends a request without its entries, so that Ratis stores the term and becomes a follower. False if it refuses
+     * the leader.
+     */
     private static boolean follow(RaftServer.Division division, AppendEntriesRequestProto request) throws IOException {
         AppendEntriesRequestProto heartbeat =
                 request.toBuilder().clearEntries().clearPreviousLog().build();
@@ -71,9 +74,9 @@ final class AppendQueue {
     }
 
     /**
-     * Change "no vote during an append": Ratis releases its lock between the check of the term and the append. A vote in between
-     * would ignore entries that the leader then counts. This holds the lock throughout. That needs a follower, because Ratis lets
-     * a leader or candidate wait for threads that take the lock.
+     * Change "no vote during an append": Ratis releases its lock between the check of the term and the append. A vote
+     * in between would ignore entries that the leader then counts. This holds the lock throughout. That needs a
+     * follower, because Ratis lets a leader or candidate wait for threads that take the lock.
      */
     private static CompletableFuture<AppendEntriesReplyProto> appendInTerm(
             RaftServer.Division division, AppendEntriesRequestProto request) throws IOException {
@@ -88,8 +91,9 @@ final class AppendQueue {
     }
 
     /**
-     * Change "members from the log": Ratis forgets the lists of members that stand behind a repeated request, and those in a request
-     * that truncates the log. The follower would go on with an older list, and count a wrong majority as a candidate or leader.
+     * Change "members from the log": Ratis forgets the lists of members that stand behind a repeated request, and those
+     * in a request that truncates the log. The follower would go on with an older list, and count a wrong majority as a
+     * candidate or leader.
      */
     private static CompletableFuture<AppendEntriesReplyProto> appendWithMembers(
             RaftServer.Division division, AppendEntriesRequestProto request) throws IOException {
@@ -115,9 +119,9 @@ final class AppendQueue {
     }
 
     /**
-     * Change "confirm after the sync": Ratis confirms entries at once if its log already has them, as that of a former leader may.
-     * No truncation runs here, so its index of synced entries is right. A member that has meanwhile entered a later term confirms
-     * nothing.
+     * Change "confirm after the sync": Ratis confirms entries at once if its log already has them, as that of a former
+     * leader may. No truncation runs here, so its index of synced entries is right. A member that has meanwhile entered
+     * a later term confirms nothing.
      */
     private static CompletableFuture<AppendEntriesReplyProto> whenSynced(
             RaftServer.Division division,

@@ -6,7 +6,10 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.apache.ratis.protocol.RaftPeer;
 
-/** Which commits the clients of a shard's followers wait for. Announcing each commit would double the number of messages. */
+/**
+ * Which commits the clients of a shard's followers wait for. Announcing each commit would double the number of
+ * messages.
+ */
 public final class AwaitedCommits {
     final List<FollowerAppender> appenders = new CopyOnWriteArrayList<>();
 

@@ -24,14 +24,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Change "direct appender": the short way to a follower that has confirmed everything that it was sent. It carries the messages
- * of Ratis, but the thread that has something to send sends it, and the threads of the connection handle request and answer.
+ * Change "direct appender": the short way to a follower that has confirmed everything that it was sent. It carries the
+ * messages of Ratis, but the thread that has something to send sends it, and the threads of the connection handle
+ * request and answer.
  *
- * <p>This appender knows only success. It changes nothing in Ratis until the follower has confirmed a request. After any other
- * outcome it closes, and the appender of Ratis sends the same entries. That appender also sends all heartbeats and large
- * entries. Only one of the two has entries under way.
+ * <p>This appender knows only success. It changes nothing in Ratis until the follower has confirmed a request. After
+ * any other outcome it closes, and the appender of Ratis sends the same entries. That appender also sends all
+ * heartbeats and large entries. Only one of the two has entries under way.
  *
- * <p>Threading: any thread. No lock of Ratis but those of the log and the list of members is taken while this one is held.
+ * <p>Threading: any thread. No lock of Ratis but those of the log and the list of members is taken while this one is
+ * held.
  */
 final class DirectAppender {
     private static final Logger LOG = LoggerFactory.getLogger(DirectAppender.class);
@@ -125,8 +127,8 @@ final class DirectAppender {
     }
 
     /**
-     * Sends one message if none is under way: the entries that the follower lacks, or else only the newest commit, which
-     * needs no answer. Returns the commit that the message names; -1 if none was sent.
+     * Sends one message if none is under way: the entries that the follower lacks, or else only the newest commit,
+     * which needs no answer. Returns the commit that the message names; -1 if none was sent.
      */
     synchronized long send(boolean withEntries) {
         Stream open = stream;
@@ -218,7 +220,9 @@ final class DirectAppender {
         appender.notifyLogAppender();
     }
 
-    /** Opens the stream when it can be used, and closes it if an answer is late. Called with each heartbeat at least. */
+    /**
+     * Opens the stream when it can be used, and closes it if an answer is late. Called with each heartbeat at least.
+     */
     synchronized void tick() {
         Timestamp sentAt = stream == null ? null : stream.sentAt;
         if (sentAt != null && sentAt.elapsedTimeMs() > PATIENCE_MILLIS) {

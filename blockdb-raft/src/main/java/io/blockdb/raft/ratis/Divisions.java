@@ -40,8 +40,9 @@ public final class Divisions {
     }
 
     /**
-     * Change "vote of a new member": Ratis lets a new member vote only after a leader has told it that it was added. If the leader is
-     * lost before, the next election may need that vote. A candidate asks only members, so its request says the same.
+     * Change "vote of a new member": Ratis lets a new member vote only after a leader has told it that it was added. If
+     * the leader is lost before, the next election may need that vote. A candidate asks only members, so its request
+     * says the same.
      */
     static void startVoting(RaftServer.Division division) {
         synchronized (division) { // Ratis holds this lock when a leader's message ends the start.
@@ -83,8 +84,8 @@ public final class Divisions {
     }
 
     /**
-     * Change "list with the same ids": Ratis compares only the ids of two lists. It would skip a change of anything else, and would
-     * not notice that another leader has made one. Returns when the change has ended.
+     * Change "list with the same ids": Ratis compares only the ids of two lists. It would skip a change of anything
+     * else, and would not notice that another leader has made one. Returns when the change has ended.
      *
      * @param expected whether the {@link #committedMembers} are still those from which the request was made
      */
@@ -111,7 +112,10 @@ public final class Divisions {
         return Reflection.call(Reflection.call(leader, "getRole"), "getLeaderStateNonNull");
     }
 
-    /** Change "end of a failed handover": Ratis keeps one that fails at once, and refuses all writes until the next election. */
+    /**
+     * Change "end of a failed handover": Ratis keeps one that fails at once, and refuses all writes until the next
+     * election.
+     */
     public static void endTransfer(RaftServer.Division division) throws IOException {
         Reflection.call(division, "onGroupLeaderElected");
     }
@@ -122,8 +126,8 @@ public final class Divisions {
     }
 
     /**
-     * Change "nomination": asks a follower to become a candidate now. The handover of Ratis would wait for the leader's own disk.
-     * Returns false if the follower refuses, as it does while it lacks entries.
+     * Change "nomination": asks a follower to become a candidate now. The handover of Ratis would wait for the leader's
+     * own disk. Returns false if the follower refuses, as it does while it lacks entries.
      */
     public static boolean nominate(RaftServer.Division division, RaftPeerId follower) throws IOException {
         return division.getRaftServer()

@@ -46,8 +46,9 @@ public class DurableStateMachine extends BaseStateMachine {
     }
 
     /**
-     * Change "durable file": Ratis syncs neither the name of a new file of the log, nor the truncation before it. A power failure
-     * could take the file with all its entries. Ratis calls this before each sync of the log, and waits for it.
+     * Change "durable file": Ratis syncs neither the name of a new file of the log, nor the truncation before it. A
+     * power failure could take the file with all its entries. Ratis calls this before each sync of the log, and waits
+     * for it.
      */
     @Override
     public CompletableFuture<Void> flush(long index) {
@@ -85,8 +86,9 @@ public class DurableStateMachine extends BaseStateMachine {
     }
 
     /**
-     * Change "members after a failed write": if Ratis cannot write its file of members, it only logs that. The file is then empty
-     * or outdated, and only the log names the members. So this must precede a purge of the log up to {@code index}.
+     * Change "members after a failed write": if Ratis cannot write its file of members, it only logs that. The file is
+     * then empty or outdated, and only the log names the members. So this must precede a purge of the log up to
+     * {@code index}.
      */
     protected final void storeMembers(long index) throws IOException {
         RaftServer.Division known = division();

@@ -10,17 +10,18 @@ import org.apache.ratis.server.RaftServer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Change "election under the lock": an election of Ratis locks an adapter of the server, and all other threads lock the server
- * itself. So a candidate could vote for itself while it granted the same vote to another. Both threads then wrote the file of
- * term and vote at once, and after a restart the member could vote again. This class stands between an election and its adapter.
+ * Change "election under the lock": an election of Ratis locks an adapter of the server, and all other threads lock the
+ * server itself. So a candidate could vote for itself while it granted the same vote to another. Both threads then
+ * wrote the file of term and vote at once, and after a restart the member could vote again. This class stands between
+ * an election and its adapter.
  */
 record ElectionLock(RaftServer.Division division, Object election, Object adapter) implements InvocationHandler {
     /** The methods of the adapter that change term, vote or role. */
     private static final Set<String> CHANGES = Set.of("initElection", "changeToLeader", "rejected");
 
     /**
-     * Must precede each request for a vote or pre-vote. That is early enough: an election raises the term only after a pre-vote,
-     * or at its start, where Ratis holds the lock.
+     * Must precede each request for a vote or pre-vote. That is early enough: an election raises the term only after a
+     * pre-vote, or at its start, where Ratis holds the lock.
      */
     static void install(RaftServer.Division division) throws IOException {
         Object election =

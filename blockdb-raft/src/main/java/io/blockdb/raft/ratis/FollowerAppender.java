@@ -92,8 +92,9 @@ final class FollowerAppender extends GrpcLogAppender {
     }
 
     /**
-     * Change "commit announcement": whether a message without entries should name the newest commit now. Ratis waits for the
-     * next entry or heartbeat. This waits about 20 ms, or not at all if a client of the follower needs the commit.
+     * Change "commit announcement": whether a message without entries should name the newest commit now. Ratis waits
+     * for the next entry or heartbeat. This waits about 20 ms, or not at all if a client of the follower needs the
+     * commit.
      */
     private boolean owesCommit() {
         long committed =
@@ -105,8 +106,8 @@ final class FollowerAppender extends GrpcLogAppender {
     }
 
     /**
-     * Change "spare follower": whether new entries may wait for 10 ms, because enough other followers get them. The follower
-     * then syncs once for many. A wrong answer only delays a commit.
+     * Change "spare follower": whether new entries may wait for 10 ms, because enough other followers get them. The
+     * follower then syncs once for many. A wrong answer only delays a commit.
      */
     private boolean isSpare() {
         if (awaited.get() > getFollower().getMatchIndex() || silenceMillis() >= SPARE_MILLIS) {
@@ -138,8 +139,9 @@ final class FollowerAppender extends GrpcLogAppender {
     }
 
     /**
-     * Change "leaving member last": a follower that is being removed gets an entry only after a majority of the remaining members
-     * has synced it. Ratis does not let it become a candidate. With the longest log, it would also refuse its vote to all others.
+     * Change "leaving member last": a follower that is being removed gets an entry only after a majority of the
+     * remaining members has synced it. Ratis does not let it become a candidate. With the longest log, it would also
+     * refuse its vote to all others.
      */
     private boolean holdsBack(RaftConfiguration members, long index) {
         if (!isLeaving(members)) {
@@ -152,7 +154,10 @@ final class FollowerAppender extends GrpcLogAppender {
         return 2 * copies <= members.getCurrentPeers().size();
     }
 
-    /** The first of some entries, up to one that is held back. Ratis appends a list of members a moment before it uses it. */
+    /**
+     * The first of some entries, up to one that is held back. Ratis appends a list of members a moment before it uses
+     * it.
+     */
     private List<LogEntryProto> sendable(List<LogEntryProto> entries) {
         RaftConfiguration members = getServer().getRaftConf();
         for (int i = 0; i < entries.size(); i++) {
@@ -179,8 +184,8 @@ final class FollowerAppender extends GrpcLogAppender {
     }
 
     /**
-     * Change "sleep without a call": Ratis also says yes while it has no call to the follower. With nothing to send it opens
-     * none, and never sleeps.
+     * Change "sleep without a call": Ratis also says yes while it has no call to the follower. With nothing to send it
+     * opens none, and never sleeps.
      */
     @Override
     public boolean shouldSendAppendEntries() {
@@ -193,8 +198,8 @@ final class FollowerAppender extends GrpcLogAppender {
     }
 
     /**
-     * Change "no lead during a truncation": until a truncation ends, Ratis takes the cut entries for synced, and would count
-     * this leader's own copy of new ones. Nothing is committed while no follower gets entries.
+     * Change "no lead during a truncation": until a truncation ends, Ratis takes the cut entries for synced, and would
+     * count this leader's own copy of new ones. Nothing is committed while no follower gets entries.
      */
     private void awaitOwnLog() {
         CompletableFuture<?> appended =
@@ -205,9 +210,9 @@ final class FollowerAppender extends GrpcLogAppender {
     }
 
     /**
-     * Change "no appender for a removed member": a leader that is elected during a removal ends it with its first entry, but keeps
-     * this appender. It would go on sending entries to the removed server, and an attempt to add that server again
-     * would block all further changes.
+     * Change "no appender for a removed member": a leader that is elected during a removal ends it with its first
+     * entry, but keeps this appender. It would go on sending entries to the removed server, and an attempt to add that
+     * server again would block all further changes.
      */
     private boolean isRemoved() {
         return !getLeaderState().isFollowerBootstrapping(getFollower())
@@ -248,7 +253,9 @@ final class FollowerAppender extends GrpcLogAppender {
         }
     }
 
-    /** Whether something becomes due soon: entries that the direct appender holds back, or the announcement of a commit. */
+    /**
+     * Whether something becomes due soon: entries that the direct appender holds back, or the announcement of a commit.
+     */
     private boolean isBehind() {
         long next = directAppender.isActive()
                 ? getRaftLog().getNextIndex()
@@ -257,8 +264,9 @@ final class FollowerAppender extends GrpcLogAppender {
     }
 
     /**
-     * Change "repeat after a lost answer": sends the last entry again if its commit waits for an answer that Ratis no longer
-     * expects. Ratis waits for the answer to the next entry, but a new leader takes none until its first one is committed.
+     * Change "repeat after a lost answer": sends the last entry again if its commit waits for an answer that Ratis no
+     * longer expects. Ratis waits for the answer to the next entry, but a new leader takes none until its first one is
+     * committed.
      */
     private void repeatUnanswered() {
         long sent = getFollower().getNextIndex() - 1;
@@ -294,8 +302,8 @@ final class FollowerAppender extends GrpcLogAppender {
     /**
      * Change "pause while fetching": Ratis asks a follower that fetches blocks without a pause whether it is done.
      *
-     * <p>Change "fetch at the log's start": a follower whose log ends just before the leader's begins fetches blocks. Ratis cannot
-     * send it the first entry, because it has forgotten the term of the one before.
+     * <p>Change "fetch at the log's start": a follower whose log ends just before the leader's begins fetches blocks.
+     * Ratis cannot send it the first entry, because it has forgotten the term of the one before.
      */
     @Override
     public @Nullable TermIndex shouldNotifyToInstallSnapshot() {
@@ -324,8 +332,8 @@ final class FollowerAppender extends GrpcLogAppender {
     }
 
     /**
-     * Change "resend lost entries": Ratis sends what follows the confirmed entries, and a follower that has lost some refuses
-     * that for ever.
+     * Change "resend lost entries": Ratis sends what follows the confirmed entries, and a follower that has lost some
+     * refuses that for ever.
      */
     @Override
     protected long getNextIndexForInconsistency(long refused, long wanted) {

@@ -88,9 +88,9 @@ public final class LogSegments {
     }
 
     /**
-     * Change "log behind the ledger": deletes the log if it does not lead to a point that the ledger has reached, as after a
-     * transfer of blocks. If it ends before, Ratis would refuse every further entry because of the gap. If it has another entry
-     * there, that one and all later ones were never committed. The files of votes and members stay.
+     * Change "log behind the ledger": deletes the log if it does not lead to a point that the ledger has reached, as
+     * after a transfer of blocks. If it ends before, Ratis would refuse every further entry because of the gap. If it
+     * has another entry there, that one and all later ones were never committed. The files of votes and members stay.
      */
     private static void deleteUnlessItLeadsTo(Path log, AppliedPoint point) throws IOException {
         List<Path> files = list(log);
@@ -109,8 +109,9 @@ public final class LogSegments {
     }
 
     /**
-     * Change "sync at the start": Ratis takes all entries that it finds for synced, but a killed process may have left some only in
-     * the kernel's cache. The open file is also written again: after a failed sync, the kernel no longer knows that it must.
+     * Change "sync at the start": Ratis takes all entries that it finds for synced, but a killed process may have left
+     * some only in the kernel's cache. The open file is also written again: after a failed sync, the kernel no longer
+     * knows that it must.
      */
     private static void syncAll(Path log) throws IOException {
         for (Path file : list(log)) {

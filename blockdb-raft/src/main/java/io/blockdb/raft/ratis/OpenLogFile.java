@@ -15,8 +15,9 @@ import org.apache.ratis.util.AwaitToRun;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The file of the Raft log that is being written. Ratis deletes only closed files, and closes one only when it is full or another
- * term begins. It has no public call for that, so {@link #close} makes the calls with which Ratis closes a full file.
+ * The file of the Raft log that is being written. Ratis deletes only closed files, and closes one only when it is full
+ * or another term begins. It has no public call for that, so {@link #close} makes the calls with which Ratis closes a
+ * full file.
  */
 public final class OpenLogFile {
     /** The private members of Ratis that are needed. */
@@ -35,8 +36,8 @@ public final class OpenLogFile {
     private OpenLogFile() {}
 
     /**
-     * Change "eviction ends first": ends the thread that evicts entries from the cache of a log that is about to be closed. Ratis would wait for that
-     * thread while it holds the lock that the thread waits for.
+     * Change "eviction ends first": ends the thread that evicts entries from the cache of a log that is about to be
+     * closed. Ratis would wait for that thread while it holds the lock that the thread waits for.
      */
     public static void prepareClosing(RaftLog log) {
         try {
@@ -46,7 +47,10 @@ public final class OpenLogFile {
         }
     }
 
-    /** Whether an entry is in this file or comes later. Ratis reads older entries from the disk unless it has cached them. */
+    /**
+     * Whether an entry is in this file or comes later. Ratis reads older entries from the disk unless it has cached
+     * them.
+     */
     public static boolean covers(RaftLog log, long index) {
         try {
             @Nullable Object segment = RatisInternals.SEGMENT.invoke(RatisInternals.CACHE.invoke(log));
@@ -65,7 +69,9 @@ public final class OpenLogFile {
         }
     }
 
-    /** Change "close a file early": closes the file and begins the next one, if it has an entry at or before an index. */
+    /**
+     * Change "close a file early": closes the file and begins the next one, if it has an entry at or before an index.
+     */
     public static void close(RaftLog log, long index) throws IOException {
         SegmentedRaftLog files = (SegmentedRaftLog) log;
         AutoCloseableLock lock = files.writeLock();

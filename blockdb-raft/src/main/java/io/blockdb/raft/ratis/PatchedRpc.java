@@ -26,8 +26,8 @@ import org.apache.ratis.util.ProtoUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ratis over gRPC, with the changes of this package. It gives a leader its {@link FollowerAppender}s, and stands between the server
- * and its transport. Ratis creates this class by its name.
+ * Ratis over gRPC, with the changes of this package. It gives a leader its {@link FollowerAppender}s, and stands
+ * between the server and its transport. Ratis creates this class by its name.
  */
 public final class PatchedRpc implements RpcType {
     /** The setting for the milliseconds between two heartbeats. */
@@ -41,7 +41,8 @@ public final class PatchedRpc implements RpcType {
     private record Context(MemberChannels channels, IntFunction<AwaitedCommits> awaited, Executor workers) {}
 
     /**
-     * The parameters that a server with this type of RPC needs. Its state machines must be {@link DurableStateMachine}s.
+     * The parameters that a server with this type of RPC needs. Its state machines must be
+     * {@link DurableStateMachine}s.
      *
      * @param awaited those of a shard
      * @param workers runs what may wait for a disk
@@ -118,8 +119,9 @@ public final class PatchedRpc implements RpcType {
     }
 
     /**
-     * Change "durable vote": Ratis stores term and vote by renaming a file, and does not sync the directory. After a power failure
-     * the member could vote twice in a term. So this runs before it answers a candidate, and before it asks for votes itself.
+     * Change "durable vote": Ratis stores term and vote by renaming a file, and does not sync the directory. After a
+     * power failure the member could vote twice in a term. So this runs before it answers a candidate, and before it
+     * asks for votes itself.
      */
     private static void syncVote(RaftServer server, @Nullable Object message) throws IOException {
         if (message instanceof RequestVoteRequestProto vote && !vote.getPreVote()) {

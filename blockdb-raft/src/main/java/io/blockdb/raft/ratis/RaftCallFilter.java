@@ -53,7 +53,10 @@ public final class RaftCallFilter implements ServerInterceptor {
         /** Whether it is closing. Ratis would then log every message of the leader as an error. */
         boolean isClosing();
 
-        /** Whether its part of a group is suspended or starting. A part that gets a message before its start never starts. */
+        /**
+         * Whether its part of a group is suspended or starting. A part that gets a message before its start never
+         * starts.
+         */
         boolean isInactive(RaftGroupId group);
 
         /** Its part of a group; null if it has none, or that is inactive. */
@@ -98,7 +101,9 @@ public final class RaftCallFilter implements ServerInterceptor {
         };
     }
 
-    /** Whether this member has taken the sender as the leader of its term. Ratis does so after it has synced that term. */
+    /**
+     * Whether this member has taken the sender as the leader of its term. Ratis does so after it has synced that term.
+     */
     private boolean follows(RaftGroupId group, AppendEntriesRequestProto request) {
         RaftServer.Division division = host.activeDivision(group);
         RaftPeerId leader = division == null ? null : division.getInfo().getLeaderId();
@@ -109,8 +114,8 @@ public final class RaftCallFilter implements ServerInterceptor {
     }
 
     /**
-     * Change "no outdated members": whether a request is from a former term, or its sender has since sent a newer list of the members.
-     * Ratis would take the list in the request, even if it refuses the sender.
+     * Change "no outdated members": whether a request is from a former term, or its sender has since sent a newer list
+     * of the members. Ratis would take the list in the request, even if it refuses the sender.
      */
     private boolean isOutdated(RaftGroupId group, InstallSnapshotRequestProto request) {
         RaftServer.Division division = host.activeDivision(group);
@@ -178,8 +183,8 @@ public final class RaftCallFilter implements ServerInterceptor {
         }
 
         /**
-         * Change "released request": a call keeps its last request until the next one, only to name it in the log. A follower
-         * would thus keep one long entry for each shard.
+         * Change "released request": a call keeps its last request until the next one, only to name it in the log. A
+         * follower would thus keep one long entry for each shard.
          */
         private void releaseEntries(Q message) {
             if (message instanceof AppendEntriesRequestProto append && append.getSerializedSize() > KEPT_BYTES_MAX) {
@@ -198,8 +203,8 @@ public final class RaftCallFilter implements ServerInterceptor {
         }
 
         /**
-         * Change "wait outside Ratis": a call with a thread of its own waits here while the disk hangs, because inside Ratis it would
-         * hold locks and memory. A direct call is refused if Ratis might have to sync a term.
+         * Change "wait outside Ratis": a call with a thread of its own waits here while the disk hangs, because inside
+         * Ratis it would hold locks and memory. A direct call is refused if Ratis might have to sync a term.
          */
         private boolean admit(RaftGroupId group, Q message) {
             if (direct) {

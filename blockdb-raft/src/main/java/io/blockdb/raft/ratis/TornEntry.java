@@ -13,11 +13,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Change "torn entry": cuts off an entry that was being written when the machine stopped. Nobody was told that it is durable, but Ratis does not open a
- * log that ends with it.
+ * Change "torn entry": cuts off an entry that was being written when the machine stopped. Nobody was told that it is
+ * durable, but Ratis does not open a log that ends with it.
  *
- * <p>An entry is its length as a varint, its bytes, and a CRC32C of both. Zeros follow the last one. If a valid entry follows the bad
- * one, the log is damaged, and nothing is cut.
+ * <p>An entry is its length as a varint, its bytes, and a CRC32C of both. Zeros follow the last one. If a valid entry
+ * follows the bad one, the log is damaged, and nothing is cut.
  */
 final class TornEntry {
     private static final Logger LOG = LoggerFactory.getLogger(TornEntry.class);

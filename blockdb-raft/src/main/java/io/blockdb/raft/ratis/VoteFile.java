@@ -12,9 +12,9 @@ import org.apache.ratis.server.RaftServer;
 /**
  * The file in which Ratis keeps term and vote.
  *
- * <p>Change "vote after a failed write": if a write of this file fails, as on a full disk, Ratis replaces it by an empty one. It then
- * goes on with the term in its memory, and does not try again. So there is a copy from the start, and it is updated before each
- * promise.
+ * <p>Change "vote after a failed write": if a write of this file fails, as on a full disk, Ratis replaces it by an
+ * empty one. It then goes on with the term in its memory, and does not try again. So there is a copy from the start,
+ * and it is updated before each promise.
  */
 public final class VoteFile {
     private static final String NAME = "current/raft-meta";
@@ -38,7 +38,10 @@ public final class VoteFile {
         }
     }
 
-    /** Copies the file durably, unless it is empty or the copy is current. Returns whether it has. Takes no lock of Ratis. */
+    /**
+     * Copies the file durably, unless it is empty or the copy is current. Returns whether it has. Takes no lock of
+     * Ratis.
+     */
     synchronized boolean updateCopy(Path log) throws IOException {
         byte[] stored = Files.readAllBytes(log.resolve(NAME));
         Path copy = log.resolve(COPY);
@@ -49,7 +52,9 @@ public final class VoteFile {
         return true;
     }
 
-    /** Replaces each empty file by its copy, before Ratis reads it. The member has promised nothing that the copy lacks. */
+    /**
+     * Replaces each empty file by its copy, before Ratis reads it. The member has promised nothing that the copy lacks.
+     */
     public static void restoreAll(Path groups) throws IOException {
         for (Path log : LogFiles.all(new DiskFileSystem(), groups)) {
             if (Files.exists(log.resolve(COPY))

@@ -37,8 +37,8 @@ final class VoteHandler {
     }
 
     /**
-     * Change "pre-vote keeps the timer": Ratis restarts the election timer when it grants a pre-vote. A candidate that cannot win
-     * asks again and again, so the member that could win would never become a candidate.
+     * Change "pre-vote keeps the timer": Ratis restarts the election timer when it grants a pre-vote. A candidate that
+     * cannot win asks again and again, so the member that could win would never become a candidate.
      */
     private static RequestVoteReplyProto preVote(RaftServer.Division division, RequestVoteRequestProto request)
             throws IOException {
@@ -57,11 +57,12 @@ final class VoteHandler {
     }
 
     /**
-     * Change "vote for an unknown member": Ratis refuses a candidate that is not in the voter's list. But the voter may have missed
-     * that it was added, and no other candidate may have its entries. In Raft, only term and log decide about a vote.
+     * Change "vote for an unknown member": Ratis refuses a candidate that is not in the voter's list. But the voter may
+     * have missed that it was added, and no other candidate may have its entries. In Raft, only term and log decide
+     * about a vote.
      *
-     * <p>This is stricter: both must be newer than the voter's. So the voter has not voted in that term, and a member of whose
-     * removal it knows gets no vote.
+     * <p>This is stricter: both must be newer than the voter's. So the voter has not voted in that term, and a member
+     * of whose removal it knows gets no vote.
      */
     private static boolean voteForUnknown(RaftServer.Division division, RequestVoteRequestProto request)
             throws IOException {

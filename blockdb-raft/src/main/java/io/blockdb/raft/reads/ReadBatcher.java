@@ -91,7 +91,9 @@ final class ReadBatcher {
         }
     }
 
-    /** How long ago this member last had applied everything that was committed; {@link Long#MAX_VALUE} if it never had. */
+    /**
+     * How long ago this member last had applied everything that was committed; {@link Long#MAX_VALUE} if it never had.
+     */
     synchronized long lagMillis() {
         return wasCurrent ? TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - currentAt) : Long.MAX_VALUE;
     }

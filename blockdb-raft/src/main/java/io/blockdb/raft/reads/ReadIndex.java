@@ -11,7 +11,8 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out how far this member must have applied the log before it answers a read. It writes nothing and trusts no clock.
+ * Finds out how far this member must have applied the log before it answers a read. It writes nothing and trusts no
+ * clock.
  *
  * <p>The leader tells its last committed entry, and a majority of the members confirm that they are still in its term.
  * All of them answer after the read has begun. Terms only grow, so no later leader had been elected by then, and every

@@ -12,8 +12,8 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The replicas of this server that have met another history of their ledger. The records last over a restart, so that such
- * a server never looks like one that is only behind.
+ * The replicas of this server that have met another history of their ledger. The records last over a restart, so that
+ * such a server never looks like one that is only behind.
  *
  * <p>Threading: any thread.
  */

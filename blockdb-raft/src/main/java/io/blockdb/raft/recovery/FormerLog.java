@@ -105,7 +105,9 @@ public final class FormerLog {
         return new End(group.getUuid().toString(), last.getTerm(), last.getIndex(), replayed);
     }
 
-    /** Whether the members with some names were a majority of the former group, so that one has each committed entry. */
+    /**
+     * Whether the members with some names were a majority of the former group, so that one has each committed entry.
+     */
     public boolean isMajority(Set<String> names) {
         return Stream.of(
                         members.getPeersList(),

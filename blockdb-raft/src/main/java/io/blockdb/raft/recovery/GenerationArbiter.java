@@ -9,8 +9,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides for one member whether its generation goes on when it meets another. It decides only from what the two ledgers
- * hold after their fork:
+ * Decides for one member whether its generation goes on when it meets another. It decides only from what the two
+ * ledgers hold after their fork:
  *
  * <ul>
  *   <li>The newer generation has no client's write: it stops.
@@ -18,13 +18,15 @@ import org.jspecify.annotations.Nullable;
  *   <li>Both have one: neither serves until the operator chooses.
  * </ul>
  *
- * <p>The loser first pauses, and gives up only if a second comparison has the same result. So a write that slips in between
- * stops both sides.
+ * <p>The loser first pauses, and gives up only if a second comparison has the same result. So a write that slips in
+ * between stops both sides.
  *
  * <p>Threading: any thread. No method waits for a disk.
  */
 public final class GenerationArbiter {
-    /** After so many comparisons the winner tells the loser, which may run an older release or be unable to call back. */
+    /**
+     * After so many comparisons the winner tells the loser, which may run an older release or be unable to call back.
+     */
     static final int WINS_TO_TELL = 10;
 
     private final long generation;

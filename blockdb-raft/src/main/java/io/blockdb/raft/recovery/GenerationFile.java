@@ -15,8 +15,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The file {@code raft/GENERATION}: what a {@link GenerationArbiter} remembers over a restart. The first line has the generation
- * and a number that only release 0.2 uses. Each further line has the components of a rival, with spaces between them.
+ * The file {@code raft/GENERATION}: what a {@link GenerationArbiter} remembers over a restart. The first line has the
+ * generation and a number that only release 0.2 uses. Each further line has the components of a rival, with spaces
+ * between them.
  */
 public record GenerationFile(long generation, List<Rival> rivals) {
     public static final String NAME = "GENERATION";

@@ -12,7 +12,8 @@ import java.util.List;
  * @param generation as {@code Generation.of}; -1 if the server belongs to none
  * @param address its Raft address
  * @param now its clock, in milliseconds since the Unix epoch
- * @param servingMillis {@link #BY_LEDGERS}. Release 0.2 decides by how long a generation has served, and sends that here
+ * @param servingMillis {@link #BY_LEDGERS}. Release 0.2 decides by how long a generation has served, and sends that
+ *     here
  * @param rivals the other generations of its ledger that it knows
  */
 public record GenerationReport(long generation, String address, long now, long servingMillis, List<Rival> rivals) {

@@ -1,8 +1,8 @@
 package io.blockdb.raft.recovery;
 
 /**
- * How a generation stands against another one of its ledger. A later constant rests on better evidence and replaces an earlier
- * one. So all members reach the same verdict, in whatever order they hear of each other.
+ * How a generation stands against another one of its ledger. A later constant rests on better evidence and replaces an
+ * earlier one. So all members reach the same verdict, in whatever order they hear of each other.
  */
 public enum GenerationVerdict {
     /** Nothing speaks against this generation so far. */

@@ -16,8 +16,8 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The file {@code raft/PEER}: a member's id in Raft, and the address that the others know it by, a line each. It marks a
- * data directory as that of a member, to which nothing but the cluster may write.
+ * The file {@code raft/PEER}: a member's id in Raft, and the address that the others know it by, a line each. It marks
+ * a data directory as that of a member, to which nothing but the cluster may write.
  *
  * @param peerId the member's name, a tilde and a random part
  * @param raftAddress host and port; empty if the file does not have them

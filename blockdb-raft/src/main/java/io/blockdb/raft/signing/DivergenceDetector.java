@@ -184,7 +184,9 @@ public final class DivergenceDetector {
         }
     }
 
-    /** Why this member pauses: its ledger differs from another one, and no majority has decided. Empty if it does not. */
+    /**
+     * Why this member pauses: its ledger differs from another one, and no majority has decided. Empty if it does not.
+     */
     public String pauseReason() {
         return doubt;
     }
@@ -282,8 +284,9 @@ public final class DivergenceDetector {
     }
 
     /**
-     * Compares this member's ledger with that of each new leader. Raft promises that a leader has all that was committed.
-     * A majority that was set back to older copies breaks that promise, and Ratis then only fails to catch up.
+     * Compares this member's ledger with that of each new leader. Raft promises that a leader has all that was
+     * committed. A majority that was set back to older copies breaks that promise, and Ratis then only fails to catch
+     * up.
      */
     public void requireLeaderHasAll() throws IOException {
         if (group.leader() == null) {

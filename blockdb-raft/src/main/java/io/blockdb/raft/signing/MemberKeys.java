@@ -39,9 +39,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Keeps the ledger's active keys equal to its members: each member has a key of its own, and nobody else has one.
  *
- * <p>An ordinary write adds a member's key to the ledger. Then another member, whose key is older, signs a checkpoint that
- * covers this write. Whoever trusts the older key can follow to the new one. While no member can sign, no key is added
- * or retired: an operator puts a key back, or declares the keys lost.
+ * <p>An ordinary write adds a member's key to the ledger. Then another member, whose key is older, signs a checkpoint
+ * that covers this write. Whoever trusts the older key can follow to the new one. While no member can sign, no key is
+ * added or retired: an operator puts a key back, or declares the keys lost.
  *
  * <p>Threading: any thread.
  */
@@ -57,7 +57,10 @@ public final class MemberKeys {
     private static final long REVIEW_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final long CENSUS_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    /** The founder of a cluster may begin to sign a moment after the member that asks it. So one refusal settles nothing. */
+    /**
+     * The founder of a cluster may begin to sign a moment after the member that asks it. So one refusal settles
+     * nothing.
+     */
     private static final int ATTEMPTS_WITHOUT_HELP = 5;
 
     /** The servers of a new generation join one after the other. Each keeps its key if it comes within this time. */
@@ -116,12 +119,16 @@ public final class MemberKeys {
         return stuck ? "it cannot sign: " + problem : conflict;
     }
 
-    /** Whether this member has been able to sign, or no other member could help it to. Until then it needs the others. */
+    /**
+     * Whether this member has been able to sign, or no other member could help it to. Until then it needs the others.
+     */
     public boolean isSettled() {
         return settled;
     }
 
-    /** A new member serves before its key is introduced. The wait has a limit, because two such members ask each other. */
+    /**
+     * A new member serves before its key is introduced. The wait has a limit, because two such members ask each other.
+     */
     public void awaitSettled() {
         long begin = System.nanoTime();
         while (!settled
@@ -189,7 +196,9 @@ public final class MemberKeys {
         return held;
     }
 
-    /** After lost keys were replaced: takes this member's next steps, and waits some seconds for those of the others. */
+    /**
+     * After lost keys were replaced: takes this member's next steps, and waits some seconds for those of the others.
+     */
     public void awaitNewKeys() {
         synchronized (this) {
             prepare();
@@ -280,8 +289,8 @@ public final class MemberKeys {
     }
 
     /**
-     * Puts aside the keys of other members before this server joins. A data directory has them if it was copied, and two
-     * servers with one key would count as one signer.
+     * Puts aside the keys of other members before this server joins. A data directory has them if it was copied, and
+     * two servers with one key would count as one signer.
      *
      * @param source the member that this server joins. It may hold a key that has no member's name
      */

@@ -31,8 +31,8 @@ import org.apache.ratis.protocol.RaftPeer;
 /**
  * Collects the signatures of a majority of the members under one checkpoint.
  *
- * <p>If a caller needs only some signatures, only the members that were quickest before are asked, with one call each. If
- * one of them is slow, refuses or runs an older release, all members are asked.
+ * <p>If a caller needs only some signatures, only the members that were quickest before are asked, with one call each.
+ * If one of them is slow, refuses or runs an older release, all members are asked.
  *
  * <p>Threading: any thread.
  */
@@ -49,7 +49,10 @@ public final class QuorumSigner {
     /** How long the others get once a majority has signed. A verifier may ask for more signatures than a majority. */
     private static final long GRACE_MILLIS = 500;
 
-    /** Each proved table that is read has two checkpoints in use: the confirmation of its root, and the count of its tail. */
+    /**
+     * Each proved table that is read has two checkpoints in use: the confirmation of its root, and the count of its
+     * tail.
+     */
     private static final int COMPLETE_MAX = 256;
 
     private final ReplicationGroup group;
@@ -68,7 +71,9 @@ public final class QuorumSigner {
     /** The running rounds of {@link #collectAll}. */
     private final Map<Checkpoint, CompletableFuture<Checkpoint>> collecting = new ConcurrentHashMap<>();
 
-    /** The members in the order in which they have signed. It holds for one term, because a leader applies blocks first. */
+    /**
+     * The members in the order in which they have signed. It holds for one term, because a leader applies blocks first.
+     */
     private record Ranking(long term, Collection<RaftPeer> members) {}
 
     public QuorumSigner(

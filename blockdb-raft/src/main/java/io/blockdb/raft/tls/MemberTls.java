@@ -35,8 +35,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Mutual TLS between members.
  *
- * <p>A shared secret gives an Ed25519 key by PBKDF2, the same on every member. It signs a certificate for a key that this process draws.
- * A member trusts each certificate that this key signed, whatever name it has: who knows the secret is a member.
+ * <p>A shared secret gives an Ed25519 key by PBKDF2, the same on every member. It signs a certificate for a key that
+ * this process draws. A member trusts each certificate that this key signed, whatever name it has: who knows the secret
+ * is a member.
  */
 public final class MemberTls {
     private static final int ROUNDS = 100_000;

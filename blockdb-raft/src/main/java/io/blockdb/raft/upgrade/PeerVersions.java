@@ -18,10 +18,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Remembers which servers run a release that knows the current rules for conditions. Servers tell each other what they know, so
- * a server also learns of one that is down. The file {@code UPGRADED} keeps their ids in Raft over a restart, one on each line.
+ * Remembers which servers run a release that knows the current rules for conditions. Servers tell each other what they
+ * know, so a server also learns of one that is down. The file {@code UPGRADED} keeps their ids in Raft over a restart,
+ * one on each line.
  *
- * <p>A server of a release after 0.3.0 is listed a second time, with a suffix. Release 0.3.0 takes that for the id of a stranger.
+ * <p>A server of a release after 0.3.0 is listed a second time, with a suffix. Release 0.3.0 takes that for the id of a
+ * stranger.
  *
  * <p>Threading: any thread.
  */

@@ -25,14 +25,15 @@ import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 
 /**
- * Keeps the current rules for conditions away from members of an older release. The gate is open once all members are known to be
- * upgraded. Until then, this member proposes its batches {@link Batch#byFormerRules by the former rules}.
+ * Keeps the current rules for conditions away from members of an older release. The gate is open once all members are
+ * known to be upgraded. Until then, this member proposes its batches {@link Batch#byFormerRules by the former rules}.
  *
- * <p>Release 0.3.0 knows those rules, but {@link Batch#countingDeletedKeys counts the deleted keys} of a range. A batch is freed
- * from that only if it has many, and if all members are newer. So a cluster without such batches can still go back to 0.3.0.
+ * <p>Release 0.3.0 knows those rules, but {@link Batch#countingDeletedKeys counts the deleted keys} of a range. A batch
+ * is freed from that only if it has many, and if all members are newer. So a cluster without such batches can still go
+ * back to 0.3.0.
  *
- * <p>The gate only keeps older members running. That all members decide alike does not depend on it: each batch names its rules,
- * and an older member stops at one that it cannot read ({@link ProposalCodec}).
+ * <p>The gate only keeps older members running. That all members decide alike does not depend on it: each batch names
+ * its rules, and an older member stops at one that it cannot read ({@link ProposalCodec}).
  *
  * <p>Threading: any thread.
  */
@@ -77,8 +78,8 @@ public final class RulesVersionGate {
     }
 
     /**
-     * Checks that all members could apply a level of the rules. One that is down counts with its last answer. Takes up to a
-     * second.
+     * Checks that all members could apply a level of the rules. One that is down counts with its last answer. Takes up
+     * to a second.
      *
      * @throws RefusedException if a member runs an older release, or has not said which
      */

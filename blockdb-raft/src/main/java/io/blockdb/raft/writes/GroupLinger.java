@@ -6,11 +6,11 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Delays a member's next group until the writers of the last one are back. Writers that wait for each answer would otherwise form two
- * groups that take turns, and each write would take two rounds of Raft.
+ * Delays a member's next group until the writers of the last one are back. Writers that wait for each answer would
+ * otherwise form two groups that take turns, and each write would take two rounds of Raft.
  *
- * <p>A group waits at most as long as the last round took, and only if the writers have mostly been back by then. A single
- * writer never waits, because its own batch is the one that is expected.
+ * <p>A group waits at most as long as the last round took, and only if the writers have mostly been back by then. A
+ * single writer never waits, because its own batch is the one that is expected.
  *
  * <p>Threading: any thread. One at a time calls {@link #await}.
  */

@@ -20,9 +20,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Merges the proposals of several members into one round of Raft, on the leader. A round costs as much as many writes.
  *
- * <p>A proposal waits while a round is under way. Then it waits for the busy members of that round, at most as long as the round took.
- * Otherwise the members would take turns, and never all meet. A member is busy if it has several writers, and came back
- * within that time before. A member that writes alone never waits.
+ * <p>A proposal waits while a round is under way. Then it waits for the busy members of that round, at most as long as
+ * the round took. Otherwise the members would take turns, and never all meet. A member is busy if it has several
+ * writers, and came back within that time before. A member that writes alone never waits.
  *
  * <p>Only speed depends on these times. Each proposal goes to the log once, and its proposer gets the log's answer.
  *
@@ -166,7 +166,10 @@ public final class ProposalMerger {
         return taken;
     }
 
-    /** Appends the next round in as few entries as the limits of a block allow. Proposals for different terms stay apart. */
+    /**
+     * Appends the next round in as few entries as the limits of a block allow. Proposals for different terms stay
+     * apart.
+     */
     private void appendDue() {
         List<Submission> due = beginRound();
         for (int from = 0, to = 0; from < due.size(); from = to) {

@@ -40,11 +40,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * Has the cluster commit what this member's clients write.
  *
- * <p>A proposal names the term for which it was made, and is void in any other. So a member knows what became of its proposals when
- * it applies an entry of a later term: what was not applied by then never will be, and is proposed again under a new number. Only a
- * broken connection to a leader that stays, or the end of this process, leaves an outcome unknown.
+ * <p>A proposal names the term for which it was made, and is void in any other. So a member knows what became of its
+ * proposals when it applies an entry of a later term: what was not applied by then never will be, and is proposed again
+ * under a new number. Only a broken connection to a leader that stays, or the end of this process, leaves an outcome
+ * unknown.
  *
- * <p>A proposal is answered once this member has applied it, so a client that stays with one member reads its own writes.
+ * <p>A proposal is answered once this member has applied it, so a client that stays with one member reads its own
+ * writes.
  *
  * <p>Threading: any thread.
  */
@@ -57,7 +59,10 @@ public final class Proposer implements Replication {
     /** A larger proposal is worth a round of its own, and is not merged with others. */
     private static final int MERGED_BYTES_MAX = 32 << 10;
 
-    /** The writers of a larger group are not waited for. It is faster to take their next writes while another round runs. */
+    /**
+     * The writers of a larger group are not waited for. It is faster to take their next writes while another round
+     * runs.
+     */
     private static final int AWAITED_OPERATIONS_MAX = 64;
 
     private final ReplicationGroup group;
@@ -74,8 +79,8 @@ public final class Proposer implements Replication {
     private final AtomicLong numbers = new AtomicLong();
     private final Map<Long, InFlightProposal> pending = new ConcurrentHashMap<>();
     /**
-     * One group is under way at a time. What is written meanwhile becomes the next one. A round of Raft costs much more processor time
-     * than a write, so few large groups are faster than many small ones that overlap.
+     * One group is under way at a time. What is written meanwhile becomes the next one. A round of Raft costs much more
+     * processor time than a write, so few large groups are faster than many small ones that overlap.
      */
     private final Semaphore room = new Semaphore(1);
 

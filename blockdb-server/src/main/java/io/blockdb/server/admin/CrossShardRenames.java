@@ -19,8 +19,9 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Names the keys in other shards to or from which {@code RENAME} has moved a value. The engine sees only its own ledger. Such a
- * rename is a put and a delete in one transaction, whose bundle has both. The bundle has no values, so a named key is only a candidate.
+ * Names the keys in other shards to or from which {@code RENAME} has moved a value. The engine sees only its own
+ * ledger. Such a rename is a put and a delete in one transaction, whose bundle has both. The bundle has no values, so a
+ * named key is only a candidate.
  *
  * <p>Threading: any thread.
  */

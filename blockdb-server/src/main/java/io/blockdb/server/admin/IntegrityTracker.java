@@ -84,7 +84,9 @@ final class IntegrityTracker {
                     + (verified && partial ? ", except " + Statistic.SCRUB_LEAVES_OUT : "");
         }
 
-        /** This result of a request, or a later one from the background. That checks less, so it cannot end an alarm. */
+        /**
+         * This result of a request, or a later one from the background. That checks less, so it cannot end an alarm.
+         */
         IntegrityStatus orLater(Scrub scrub) {
             boolean intact = scrub.failures().isEmpty();
             return scrub.finishedAt() > micros && !(damaged && intact)

@@ -45,8 +45,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Erases values, changes keys and writes backups. Backups go to the one directory that the configuration names, so that a caller cannot
- * choose where the server writes.
+ * Erases values, changes keys and writes backups. Backups go to the one directory that the configuration names, so that
+ * a caller cannot choose where the server writes.
  *
  * <p>Threading: any thread; one backup at a time.
  */

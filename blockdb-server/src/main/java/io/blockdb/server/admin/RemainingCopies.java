@@ -23,15 +23,15 @@ import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Warns of the copies of an erased value that only a server knows: in the quarantine of other members, on former members, and in
- * former continuous backups.
+ * Warns of the copies of an erased value that only a server knows: in the quarantine of other members, on former
+ * members, and in former continuous backups.
  *
  * <p>Threading: any thread.
  */
 final class RemainingCopies {
     /**
-     * A question has this, the shard, a space, and the time of the value's block. The answer has this, and a line for each copy, which
-     * begins with its kind. An older release fails to read the question.
+     * A question has this, the shard, a space, and the time of the value's block. The answer has this, and a line for
+     * each copy, which begins with its kind. An older release fails to read the question.
      */
     private static final String TOPIC = "remaining-copies?";
 

@@ -38,7 +38,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Verifies ledgers and reports on them. A report on all shards reads each from one replica: this member's if it has one.
+ * Verifies ledgers and reports on them. A report on all shards reads each from one replica: this member's if it has
+ * one.
  *
  * <p>Threading: any thread; one verification of the same ledgers at a time.
  */
@@ -236,8 +237,8 @@ public final class ReportService {
     }
 
     /**
-     * Visits a page of the erasures, one shard after the other. An erasure is also pending while the continuous backup may
-     * have its value.
+     * Visits a page of the erasures, one shard after the other. An erasure is also pending while the continuous backup
+     * may have its value.
      *
      * @param start where the page begins; null for the first one
      * @return where the next page begins; null after the last one

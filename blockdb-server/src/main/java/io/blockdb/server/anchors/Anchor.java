@@ -6,7 +6,8 @@ import java.io.IOException;
 /**
  * A place outside the operator's control that takes checkpoints.
  *
- * <p>Threading: one thread makes all calls but {@link #warning}, for all ledgers. A call blocks for a bounded time, and ends at an interrupt.
+ * <p>Threading: one thread makes all calls but {@link #warning}, for all ledgers. A call blocks for a bounded time, and
+ * ends at an interrupt.
  */
 public interface Anchor {
     /** What the anchor is. */
@@ -21,8 +22,8 @@ public interface Anchor {
     String address();
 
     /**
-     * Checks that the anchor can be relied on, and that it knows no other history. A server calls this when it begins to
-     * send for a ledger, until it succeeds, and also if there is nothing new.
+     * Checks that the anchor can be relied on, and that it knows no other history. A server calls this when it begins
+     * to send for a ledger, until it succeeds, and also if there is nothing new.
      *
      * @throws InconsistentException if the anchor knows another history
      */

@@ -115,8 +115,9 @@ public final class AnchorScheduler implements AutoCloseable {
     }
 
     /**
-     * Says that a caller needs the first blocks of a ledger anchored, so their checkpoint does not wait for the backup. If it has
-     * been taken, this waits a few seconds for the anchors. So the caller gets what it would have got without a backup.
+     * Says that a caller needs the first blocks of a ledger anchored, so their checkpoint does not wait for the backup.
+     * If it has been taken, this waits a few seconds for the anchors. So the caller gets what it would have got without
+     * a backup.
      */
     public void hurry(int shard, long blocks) throws IOException {
         if (followsBackup) {
@@ -183,8 +184,8 @@ public final class AnchorScheduler implements AutoCloseable {
     }
 
     /**
-     * Sends the checkpoints that have waited for the backup's last upload, and ends the requests in progress. The rest is sent
-     * after the next start.
+     * Sends the checkpoints that have waited for the backup's last upload, and ends the requests in progress. The rest
+     * is sent after the next start.
      */
     @Override
     public void close() {

@@ -62,7 +62,9 @@ final class AnchoredLedger {
     private volatile boolean held;
     private volatile boolean closed;
 
-    /** The size of the last checkpoint that was taken since this server leads, or 0; and when. Only the polls use them. */
+    /**
+     * The size of the last checkpoint that was taken since this server leads, or 0; and when. Only the polls use them.
+     */
     private long takenBlocks;
 
     private long takenAt;
@@ -230,7 +232,10 @@ final class AnchoredLedger {
                 each -> each.adoptLeaderFailure(news.troubles().getOrDefault(each.anchor.name(), AnchorFailure.NONE)));
     }
 
-    /** Keeps the stamps of a shard that this member does not hold, because any member may write the backup of all shards. */
+    /**
+     * Keeps the stamps of a shard that this member does not hold, because any member may write the backup of all
+     * shards.
+     */
     private void collectStamps() throws IOException {
         NodeShards shards = node.shards();
         if (shards == null || !node.status().ready()) {

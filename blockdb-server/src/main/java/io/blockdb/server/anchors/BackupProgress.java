@@ -7,7 +7,8 @@ public interface BackupProgress {
     BackupProgress NONE = (shard, urgent) -> Long.MAX_VALUE;
 
     /**
-     * How many blocks of a ledger a restore is known to bring back; {@link Long#MAX_VALUE} if waiting is of no use. Never waits.
+     * How many blocks of a ledger a restore is known to bring back; {@link Long#MAX_VALUE} if waiting is of no use.
+     * Never waits.
      *
      * @param urgent whether the backup should upload now, even if that is not due
      */

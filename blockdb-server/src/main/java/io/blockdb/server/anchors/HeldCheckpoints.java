@@ -7,8 +7,8 @@ import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The checkpoints of one ledger that wait for the continuous backup. If a restore lost an anchored block, a witness would never
- * sign again. Each checkpoint has its own time limit, so the delays of a failing backup do not add up.
+ * The checkpoints of one ledger that wait for the continuous backup. If a restore lost an anchored block, a witness
+ * would never sign again. Each checkpoint has its own time limit, so the delays of a failing backup do not add up.
  *
  * <p>Threading: one thread at a time.
  */

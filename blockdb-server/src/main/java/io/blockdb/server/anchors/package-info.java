@@ -1,4 +1,7 @@
-/** Sends the checkpoints of each ledger to places that the operator does not control. docs/audit/anchors.md describes them. */
+/**
+ * Sends the checkpoints of each ledger to places that the operator does not control. docs/audit/anchors.md describes
+ * them.
+ */
 @NullMarked
 package io.blockdb.server.anchors;
 

@@ -27,8 +27,8 @@ record BackupAddress(@Nullable Bucket bucket) {
     }
 
     /**
-     * Whether a stored URL, with the location that it had at that time, means this backup. A path does so even if it is a
-     * link that now leads elsewhere: taking it for a new backup would discard what is known about the old one.
+     * Whether a stored URL, with the location that it had at that time, means this backup. A path does so even if it is
+     * a link that now leads elsewhere: taking it for a new backup would discard what is known about the old one.
      */
     boolean matches(String storedUrl, String storedLocation) {
         if (!Buckets.isUrl(url()) && BucketLocations.areSame(storedUrl, url())) {

@@ -13,9 +13,9 @@ import java.nio.file.Path;
 import java.util.Locale;
 
 /**
- * Why a server must not write to a continuous backup. It is kept in a file of the data directory, so that it still holds at a start
- * at which the backup cannot be read. The file has a line for each component, and then one with the backup's location if
- * that is not simply its URL.
+ * Why a server must not write to a continuous backup. It is kept in a file of the data directory, so that it still
+ * holds at a start at which the backup cannot be read. The file has a line for each component, and then one with the
+ * backup's location if that is not simply its URL.
  */
 record BackupConflict(Kind kind, String url, String reason) {
     private static final int LENGTH_MAX = 64 << 10;

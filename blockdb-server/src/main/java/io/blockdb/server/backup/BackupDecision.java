@@ -12,8 +12,8 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 
 /**
- * What a server does about its continuous backup. {@link #of} is a pure function, and the only place that decides this, before the
- * start and while the server runs.
+ * What a server does about its continuous backup. {@link #of} is a pure function, and the only place that decides this,
+ * before the start and while the server runs.
  *
  * @param reason for the operator; empty if the server goes on
  */
@@ -41,7 +41,10 @@ record BackupDecision(Action action, String reason) {
         EXPECTING,
         /** A server on it has continued this backup. It may since have been replaced by an older copy of itself. */
         CONTINUED,
-        /** Likewise, and it has had all blocks of the backup since this server started. So another server wrote the rest. */
+        /**
+         * Likewise, and it has had all blocks of the backup since this server started. So another server wrote the
+         * rest.
+         */
         MATCHED;
 
         /** Whether an empty bucket means that the backup is away, so that no new one may begin in its place. */

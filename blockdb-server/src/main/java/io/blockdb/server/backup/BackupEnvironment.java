@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param bucket null if no backup is configured
  * @param machine the disk of the data directory, and the clock
- * @param threads supplies the thread for the name of a group of background tasks, or null to give the group its own thread
+ * @param threads supplies the thread for the name of a group of background tasks, or null to give the group its own
+ *     thread
  */
 record BackupEnvironment(
         @Nullable Bucket bucket, Environment machine, Function<String, @Nullable ScheduledExecutorService> threads) {

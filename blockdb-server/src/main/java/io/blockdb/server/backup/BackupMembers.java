@@ -18,25 +18,34 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The members of this server's cluster, as writers of the continuous backup: which release each runs, and the token with which its
- * process holds the lease.
+ * The members of this server's cluster, as writers of the continuous backup: which release each runs, and the token
+ * with which its process holds the lease.
  *
- * <p>Tokens are never stored. A member remembers those of the processes that it has talked to, and a new leader inherits the lease if
- * a running member knows its token. A cluster that starts from copied disks knows none of them.
+ * <p>Tokens are never stored. A member remembers those of the processes that it has talked to, and a new leader
+ * inherits the lease if a running member knows its token. A cluster that starts from copied disks knows none of them.
  *
  * <p>Threading: any thread.
  */
 final class BackupMembers {
-    /** A member of 0.2.0 to 0.5.0 repeats every question that begins with this, and thus shows that it knows packs but no tokens. */
+    /**
+     * A member of 0.2.0 to 0.5.0 repeats every question that begins with this, and thus shows that it knows packs but
+     * no tokens.
+     */
     private static final String TOPIC = "backup-packs?";
 
-    /** The sender's token, a space and the token in question follow. The answer has the member's token, and the words below. */
+    /**
+     * The sender's token, a space and the token in question follow. The answer has the member's token, and the words
+     * below.
+     */
     private static final String TOKENS = TOPIC + "tokens ";
 
     private static final String KNOWN = " known";
     private static final String STOPPING = " stopping";
 
-    /** The member's backup lag in milliseconds follows, or nothing if it has no backup. Release 0.6.0 omits and ignores it. */
+    /**
+     * The member's backup lag in milliseconds follows, or nothing if it has no backup. Release 0.6.0 omits and ignores
+     * it.
+     */
     private static final String LAG = " lag=";
 
     /** The token of every member of an older release. */
@@ -146,8 +155,8 @@ final class BackupMembers {
     }
 
     /**
-     * Whether this server should release the lease as it stops. A cluster keeps it while a majority goes on, because a clone could
-     * take it during the election. In a mixed cluster each leader releases it, as the older members do.
+     * Whether this server should release the lease as it stops. A cluster keeps it while a majority goes on, because a
+     * clone could take it during the election. In a mixed cluster each leader releases it, as the older members do.
      */
     boolean releasesAtStop(boolean leader) {
         List<String> answers = exchange(token);
@@ -159,7 +168,9 @@ final class BackupMembers {
         return isMajority(exchange(token));
     }
 
-    /** Whether this server and the members that answer, stopping or not, form a majority. A single server always does. */
+    /**
+     * Whether this server and the members that answer, stopping or not, form a majority. A single server always does.
+     */
     boolean hasQuorum() {
         List<String> answers = exchange(token);
         return 1 + answers.stream().filter(answer -> !answer.isEmpty()).count() > (answers.size() + 1) / 2;

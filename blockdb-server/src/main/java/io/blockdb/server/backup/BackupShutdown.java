@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  * Decides when a stopping server may exit, and whether with code 0. It keeps this invariant: if all members have exited
  * with 0, the continuous backup has every acknowledged write.
  *
- * <p>Once its interfaces are closed, a server <i>owes</i> the backup all blocks up to its last acknowledged write. There
- * are three ways to settle that, in this order:
+ * <p>Once its interfaces are closed, a server <i>owes</i> the backup all blocks up to its last acknowledged write.
+ * There are three ways to settle that, in this order:
  *
  * <ol>
  *   <li>The leader uploads them. A follower asks it to, and stays in the Raft group meanwhile, so the member whose exit
@@ -35,7 +35,10 @@ import org.jspecify.annotations.Nullable;
  * the other methods.
  */
 final class BackupShutdown {
-    /** The numbers of blocks follow, by shard. A member that takes them over repeats the question. Older ones fail to read it. */
+    /**
+     * The numbers of blocks follow, by shard. A member that takes them over repeats the question. Older ones fail to
+     * read it.
+     */
     private static final String HANDOVER_TOPIC = "backup-handover?";
 
     /** How long the leader gets for the upload before the other ways are tried. */
@@ -73,7 +76,10 @@ final class BackupShutdown {
         AWAITING_LEADER,
         /** Likewise, but this server also uploads if it is not the leader. */
         UPLOADING_ITSELF,
-        /** The backup has the blocks. Erasures and the release of the lease remain, which the next start can make up for. */
+        /**
+         * The backup has the blocks. Erasures and the release of the lease remain, which the next start can make up
+         * for.
+         */
         CLEANING_UP,
         SETTLED,
         FAILED
@@ -235,8 +241,8 @@ final class BackupShutdown {
     }
 
     /**
-     * Another process holds the lease. After a crash, the wait for its expiry can take all of the default timeout, so such
-     * a wait extends the deadline by the time for an upload.
+     * Another process holds the lease. After a crash, the wait for its expiry can take all of the default timeout, so
+     * such a wait extends the deadline by the time for an upload.
      *
      * @param untilExpiry null if the lease does not expire
      */

@@ -16,15 +16,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a server knows about its data directory's relation to the continuous backup. It exists before the database opens, so that a
- * recorded conflict pauses the background erasure from the first moment.
+ * What a server knows about its data directory's relation to the continuous backup. It exists before the database
+ * opens, so that a recorded conflict pauses the background erasure from the first moment.
  *
  * <p>Threading: any thread.
  */
 public final class BackupState {
     private static final Logger LOG = LoggerFactory.getLogger(BackupState.class);
 
-    /** A server that has just opened needs this long to compare, or to hear from its leader. Only a longer pause is reported. */
+    /**
+     * A server that has just opened needs this long to compare, or to hear from its leader. Only a longer pause is
+     * reported.
+     */
     private static final Duration USUAL_COMPARISON = Duration.ofSeconds(15);
 
     private final BackupEnvironment environment;
@@ -43,7 +46,9 @@ public final class BackupState {
 
     private volatile @Nullable Long openedNanos;
 
-    /** Whether the check before the start has found the present divergence. Reading a large one again would take long. */
+    /**
+     * Whether the check before the start has found the present divergence. Reading a large one again would take long.
+     */
     private volatile boolean divergedAtStart;
 
     /** Whether the file may still hold a conflict with another URL. */
@@ -131,7 +136,10 @@ public final class BackupState {
         return matched ? Standing.MATCHED : Standing.CONTINUED;
     }
 
-    /** For {@code Options.withErasurePause}. An erasure cannot be undone, and the backup may have a hold that forbids it. */
+    /**
+     * For {@code Options.withErasurePause}. An erasure cannot be undone, and the backup may have a hold that forbids
+     * it.
+     */
     public @Nullable String whyErasurePauses() {
         if (conflict.kind() == Kind.DIVERGED || conflict.kind() == Kind.REFUSED) {
             return "the continuous backup " + url + " has blocks that this database lacks. Set a new backup.url, or"

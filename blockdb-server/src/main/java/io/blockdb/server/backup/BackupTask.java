@@ -41,9 +41,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the continuous backup while this node leads: the uploads, the maintenance and the lease, each in a thread. It reads
- * from the ledgers and keeps no queue, so a bucket that fails costs neither time nor space. The other members ask the
- * bucket only how far an erasure is.
+ * Runs the continuous backup while this node leads: the uploads, the maintenance and the lease, each in a thread. It
+ * reads from the ledgers and keeps no queue, so a bucket that fails costs neither time nor space. The other members ask
+ * the bucket only how far an erasure is.
  *
  * <p>Threading: any thread.
  */
@@ -364,7 +364,9 @@ public final class BackupTask implements AutoCloseable {
         return !stopped.isEmpty();
     }
 
-    /** Says that the backup has blocks that the database lacks, and what to do. Null unless the leader has found that. */
+    /**
+     * Says that the backup has blocks that the database lacks, and what to do. Null unless the leader has found that.
+     */
     public @Nullable String whyAhead() {
         return isOn() ? startCheck.whyAhead() : null;
     }
@@ -407,7 +409,9 @@ public final class BackupTask implements AutoCloseable {
         return reason == null || reason.isEmpty() ? "" : "the continuous backup " + state + ": " + reason;
     }
 
-    /** Writes that are older than this are in the backup. Zero without a backup, and under a leader of an older release. */
+    /**
+     * Writes that are older than this are in the backup. Zero without a backup, and under a leader of an older release.
+     */
     public Duration lag() {
         return !isOn() || members.isLagUnknown() ? Duration.ZERO : state.lag().get();
     }

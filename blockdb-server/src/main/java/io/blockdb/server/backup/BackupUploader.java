@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  * Uploads new blocks to the continuous backup. A leader first compares the backup with the database. A follower only
  * reads how far the leader is, unless it must upload as it stops.
  *
- * <p>Threading: the upload thread calls the methods that take the writer, and {@link #untilDue}. Any thread may call the
- * others.
+ * <p>Threading: the upload thread calls the methods that take the writer, and {@link #untilDue}. Any thread may call
+ * the others.
  */
 final class BackupUploader {
     /** Between two rounds while somebody waits for an erasure, or a cut needs a later one. */
@@ -216,7 +216,10 @@ final class BackupUploader {
         return !uploadWanted.getAndSet(true);
     }
 
-    /** Hands over what the maintenance has met. The next round compares before it gives up, because a disk may only be away. */
+    /**
+     * Hands over what the maintenance has met. The next round compares before it gives up, because a disk may only be
+     * away.
+     */
     void report(BackupRefusedException refused) {
         maintenanceRefusal.set(refused);
     }

@@ -32,8 +32,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compares a data directory with its continuous backup before it is served, and carries out the {@link BackupDecision}. The
- * directory may have been restored, replaced by an older copy, or lost. {@link LateStartCheck} compares again once the server runs.
+ * Compares a data directory with its continuous backup before it is served, and carries out the {@link BackupDecision}.
+ * The directory may have been restored, replaced by an older copy, or lost. {@link LateStartCheck} compares again once
+ * the server runs.
  *
  * <p>Threading: one thread at a time.
  */
@@ -98,8 +99,8 @@ public final class FirstStartCheck {
     }
 
     /**
-     * Checks the directory of a member whose cluster was refused. Otherwise it would serve until a leader has compared again. Any
-     * other member may lack blocks, because it gets them from the cluster.
+     * Checks the directory of a member whose cluster was refused. Otherwise it would serve until a leader has compared
+     * again. Any other member may lack blocks, because it gets them from the cluster.
      */
     public void checkMember(Options options) throws BackupRefusedException {
         if (bucket == null || state.conflict().kind() != Kind.REFUSED) {

@@ -21,15 +21,18 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares a running database with its continuous backup, and carries out the {@link BackupDecision} on all members. It also makes up
- * for a {@link FirstStartCheck} that could not compare.
+ * Compares a running database with its continuous backup, and carries out the {@link BackupDecision} on all members. It
+ * also makes up for a {@link FirstStartCheck} that could not compare.
  *
- * <p>Only the leader compares, and it reads what the cluster has committed. So nobody stops if any member has brought the blocks.
+ * <p>Only the leader compares, and it reads what the cluster has committed. So nobody stops if any member has brought
+ * the blocks.
  *
  * <p>Threading: one thread compares; otherwise any thread.
  */
 final class LateStartCheck {
-    /** Tells a member to stop. The reason follows. A release before 0.5.0 fails to read this question, and the next one. */
+    /**
+     * Tells a member to stop. The reason follows. A release before 0.5.0 fails to read this question, and the next one.
+     */
     private static final String STOP_TOPIC = "backup-stop?";
 
     /** The answer repeats this, followed by what the member has found. */
@@ -38,7 +41,9 @@ final class LateStartCheck {
     /** The leader's {@link BackupConflict} follows. Releases up to 0.5.0 fail to read it. */
     private static final String CONFLICT_TOPIC = "backup-conflict?";
 
-    /** A URL follows. A member that knows of a backup there repeats the question. Releases up to 0.5.0 fail to read it. */
+    /**
+     * A URL follows. A member that knows of a backup there repeats the question. Releases up to 0.5.0 fail to read it.
+     */
     private static final String EXPECTED_TOPIC = "backup-expected?";
 
     /** One failed request must not stop a cluster whose fork may be harmless. */

@@ -14,8 +14,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The progress of the member that writes the continuous backup. That is the leader of shard 0, so the leader of another shard
- * asks it in the background.
+ * The progress of the member that writes the continuous backup. That is the leader of shard 0, so the leader of another
+ * shard asks it in the background.
  *
  * <p>Threading: any thread.
  */
@@ -77,8 +77,8 @@ final class LeaderProgress implements BackupProgress {
     }
 
     /**
-     * Whether another member leads, and has uploaded some blocks. Otherwise that member is asked to upload now. Waits for
-     * its answers.
+     * Whether another member leads, and has uploaded some blocks. Otherwise that member is asked to upload now. Waits
+     * for its answers.
      *
      * @param blocks by shard
      */

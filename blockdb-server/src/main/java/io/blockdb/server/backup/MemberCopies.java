@@ -33,8 +33,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Learns the backup copies of all members, so that an erasure can name them. A member tells the others of each new copy. It also
- * asks them regularly and after each erasure, so a copy stays known when its member is away or replaced.
+ * Learns the backup copies of all members, so that an erasure can name them. A member tells the others of each new
+ * copy. It also asks them regularly and after each erasure, so a copy stays known when its member is away or replaced.
  *
  * <p>Threading: any thread.
  */
@@ -42,8 +42,8 @@ public final class MemberCopies {
     private static final Logger LOG = LoggerFactory.getLogger(MemberCopies.class);
 
     /**
-     * A question has this, the digest of the asker's list, a line break, and any news. The answer has this, and the member's
-     * list unless that has the same digest. An older release fails to read the question.
+     * A question has this, the digest of the asker's list, a line break, and any news. The answer has this, and the
+     * member's list unless that has the same digest. An older release fails to read the question.
      */
     private static final String TOPIC = "backup-copies?";
 

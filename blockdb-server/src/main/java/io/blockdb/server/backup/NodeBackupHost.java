@@ -25,8 +25,8 @@ import org.slf4j.LoggerFactory;
 /**
  * What the continuous backup must know of this server.
  *
- * <p>An empty bucket does not say whether it shall be encrypted. So each data directory remembers that its database has had a
- * backup key. Members tell each other of that when they start, and before a backup begins.
+ * <p>An empty bucket does not say whether it shall be encrypted. So each data directory remembers that its database has
+ * had a backup key. Members tell each other of that when they start, and before a backup begins.
  *
  * <p>Threading: any thread.
  */
@@ -34,8 +34,8 @@ final class NodeBackupHost implements BackupHost {
     private static final Logger LOG = LoggerFactory.getLogger(NodeBackupHost.class);
 
     /**
-     * In the question and in the answer, the id of the sender's key follows, or {@link #FORMER_KEY}, or nothing. A member of 0.4.0
-     * answers only with a key that it has now.
+     * In the question and in the answer, the id of the sender's key follows, or {@link #FORMER_KEY}, or nothing. A
+     * member of 0.4.0 answers only with a key that it has now.
      */
     private static final String KEY_TOPIC = "backup-key?";
 
@@ -150,7 +150,10 @@ final class NodeBackupHost implements BackupHost {
         }
     }
 
-    /** The operator may now delete the file in order to stop encrypting. Erasures must still name the backup that it knew. */
+    /**
+     * The operator may now delete the file in order to stop encrypting. Erasures must still name the backup that it
+     * knew.
+     */
     private synchronized void rememberUrlWithoutKey() throws IOException {
         Content content = file.read();
         if (keyId.isEmpty() && content.encrypts() && !content.url().isEmpty() && !keylessUrlKept) {
@@ -173,8 +176,8 @@ final class NodeBackupHost implements BackupHost {
     }
 
     /**
-     * Refuses to go back to a plain backup that exists. The one that this server has last seen may go on, because it needs its
-     * erasures until all members have moved to an encrypted one.
+     * Refuses to go back to a plain backup that exists. The one that this server has last seen may go on, because it
+     * needs its erasures until all members have moved to an encrypted one.
      */
     void requireKeyAtOtherUrl() throws IOException {
         if (isNewToBackup()) {

@@ -7,8 +7,8 @@ import java.util.List;
 
 /**
  * What this server's own replicas have applied. Unlike a {@link BackupFeed} it needs no quorum, and so serves the last
- * member of a cluster that is being stopped. Applied blocks are committed, so they are safe to upload. But other members
- * may have more, so these replicas never show that a backup is ahead of the database.
+ * member of a cluster that is being stopped. Applied blocks are committed, so they are safe to upload. But other
+ * members may have more, so these replicas never show that a backup is ahead of the database.
  *
  * <p>Threading: any thread.
  */

@@ -39,7 +39,9 @@ public final class ClusterSettings {
                             name -> LEDGER_NAME.matcher(name).matches()),
                     "blockdb")
             .help("Name of the cluster and its ledger. It is part of every checkpoint and cannot be changed.");
-    /** May have an entry for this node, so that all nodes can be given the same list. See {@link ServerConfig#peers}. */
+    /**
+     * May have an entry for this node, so that all nodes can be given the same list. See {@link ServerConfig#peers}.
+     */
     public static final Setting<List<Peer>> PEERS = TABLE.declare(
                     "peers",
                     list(

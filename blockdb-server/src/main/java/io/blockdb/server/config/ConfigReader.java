@@ -169,8 +169,8 @@ public final class ConfigReader {
     }
 
     /**
-     * Refuses the settings that run a command, or send a token or data. A file that the user did not name may have come with
-     * somebody else's data directory.
+     * Refuses the settings that run a command, or send a token or data. A file that the user did not name may have come
+     * with somebody else's data directory.
      */
     private static void refuseOutboundSettings(GivenValues values, ConfigErrors errors) {
         for (Setting<?> setting : Settings.ALL) {

@@ -131,8 +131,8 @@ public final class ServerConfig implements SettingValues {
     }
 
     /**
-     * The same settings for a detached copy. They name nothing that the original uses: no member, bucket, anchor or key.
-     * With shards the copy has a port for members, so it gets a secret that nobody knows.
+     * The same settings for a detached copy. They name nothing that the original uses: no member, bucket, anchor or
+     * key. With shards the copy has a port for members, so it gets a secret that nobody knows.
      */
     public ServerConfig detached() {
         ServerConfig defaults = defaults();

@@ -8,7 +8,8 @@ import java.io.IOException;
 import java.util.Set;
 
 /**
- * What a caller may see of the feed. An entry is checked with the rights that this member knows when it sends the entry.
+ * What a caller may see of the feed. An entry is checked with the rights that this member knows when it sends the
+ * entry.
  *
  * @param named the tables that the watcher has named
  */

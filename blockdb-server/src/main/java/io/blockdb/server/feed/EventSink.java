@@ -32,7 +32,10 @@ public interface EventSink {
     /** Closes the connection because the client does not read. A write in progress ends with a failure. */
     void abort();
 
-    /** Whether the sink itself ends a stream whose client does not read. Then the feed does so only if its memory is short. */
+    /**
+     * Whether the sink itself ends a stream whose client does not read. Then the feed does so only if its memory is
+     * short.
+     */
     default boolean limitsStalls() {
         return false;
     }

@@ -29,12 +29,12 @@ import org.slf4j.LoggerFactory;
 /**
  * Sends entries to watchers as they are published, each entry once, in the order of the ledger, starting at any entry.
  *
- * <p>A watcher first receives earlier entries from the ledger, as fast as it reads them ({@link CatchUpFeeder}). Once it is
- * up to date, the {@link FeedDispatcher} feeds it, which reads each new block once for all watchers. A watcher that reads
- * too slowly, or gets too much at once, falls behind and is fed from the ledger again. A watcher that reads nothing for
- * several seconds is cut, and can continue with the id of the last event it received. So no event is lost, writers
- * never wait for a watcher, and the memory for each watcher is limited. If the database is reopened, all watchers
- * continue where they were. With shards, the {@link ShardFeeder} does the same for several ledgers.
+ * <p>A watcher first receives earlier entries from the ledger, as fast as it reads them ({@link CatchUpFeeder}). Once
+ * it is up to date, the {@link FeedDispatcher} feeds it, which reads each new block once for all watchers. A watcher
+ * that reads too slowly, or gets too much at once, falls behind and is fed from the ledger again. A watcher that reads
+ * nothing for several seconds is cut, and can continue with the id of the last event it received. So no event is lost,
+ * writers never wait for a watcher, and the memory for each watcher is limited. If the database is reopened, all
+ * watchers continue where they were. With shards, the {@link ShardFeeder} does the same for several ledgers.
  *
  * <p>Threading: any thread.
  */

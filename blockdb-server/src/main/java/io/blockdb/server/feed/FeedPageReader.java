@@ -58,7 +58,10 @@ final class FeedPageReader implements ShardSource {
         return readBatches(query, List.of()).page();
     }
 
-    /** Reads from a replica of any release. An older one cannot select a list of tables, so such a watch waits for its update. */
+    /**
+     * Reads from a replica of any release. An older one cannot select a list of tables, so such a watch waits for its
+     * update.
+     */
     static BatchPage readFrom(ShardSource source, Query query, List<TableName> listed) throws IOException {
         try {
             return source.readBatches(query, listed);

@@ -9,8 +9,8 @@ import java.util.Queue;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * One turn of a watcher that is behind. It reads pages of its ledgers and merges them by block time. It drops the entries
- * that the watcher does not take, so a watcher that waits needs only its buffer.
+ * One turn of a watcher that is behind. It reads pages of its ledgers and merges them by block time. It drops the
+ * entries that the watcher does not take, so a watcher that waits needs only its buffer.
  *
  * <p>Threading: one thread.
  */

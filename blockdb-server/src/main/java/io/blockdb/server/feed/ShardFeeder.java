@@ -28,8 +28,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Feeds the watchers of a cluster with shards. One thread follows each watched shard, and passes its new entries to the
- * {@link ShardTailDispatcher}. A watcher that is behind gets {@link ShardCatchUpStep}s until the tails take it over. Every read names its
- * position and goes to any replica, so nothing here notices that a shard moves.
+ * {@link ShardTailDispatcher}. A watcher that is behind gets {@link ShardCatchUpStep}s until the tails take it over.
+ * Every read names its position and goes to any replica, so nothing here notices that a shard moves.
  */
 final class ShardFeeder implements Feeder {
     private static final Logger LOG = LoggerFactory.getLogger(ShardFeeder.class);

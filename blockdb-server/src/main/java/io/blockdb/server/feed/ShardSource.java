@@ -6,8 +6,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a replica of a shard offers to the feeds of all members. It keeps nothing between calls, so any replica can answer
- * the next one. A replica that cannot answer now throws {@link io.blockdb.service.NotServedException}.
+ * What a replica of a shard offers to the feeds of all members. It keeps nothing between calls, so any replica can
+ * answer the next one. A replica that cannot answer now throws {@link io.blockdb.service.NotServedException}.
  */
 interface ShardSource {
     /**
@@ -43,7 +43,8 @@ interface ShardSource {
     /**
      * A page that ends where a batch does.
      *
-     * @param joined for each entry, whether the next one of the page belongs to the same batch. Null if that is not known
+     * @param joined for each entry, whether the next one of the page belongs to the same batch. Null if that is not
+     *     known
      */
     record BatchPage(Page page, @Nullable List<Boolean> joined) {}
 

@@ -13,9 +13,9 @@ import java.util.regex.Pattern;
 /**
  * The position of a watcher in each ledger that it watches.
  *
- * <p>Its event id has the three parts of an {@link EventId}: the XOR of the ledgers' ids, their sequence numbers with dots
- * between them, and the XOR of the hashes of their blocks. So a ledger adds only a few characters, and the id says nothing
- * about members.
+ * <p>Its event id has the three parts of an {@link EventId}: the XOR of the ledgers' ids, their sequence numbers with
+ * dots between them, and the XOR of the hashes of their blocks. So a ledger adds only a few characters, and the id says
+ * nothing about members.
  *
  * <p>Threading: only the current feeder of the watcher.
  */

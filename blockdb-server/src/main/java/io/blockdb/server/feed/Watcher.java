@@ -181,7 +181,9 @@ final class Watcher implements EventSink.WriteCallback {
         return extent;
     }
 
-    /** Whether it was denied an entry of a table that it has named. It gets no later position, which would hide the gap. */
+    /**
+     * Whether it was denied an entry of a table that it has named. It gets no later position, which would hide the gap.
+     */
     boolean isDenied() {
         return denied;
     }

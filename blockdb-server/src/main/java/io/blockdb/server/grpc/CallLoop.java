@@ -5,8 +5,9 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 
 /**
- * Runs the short tasks of some connections, one at a time and in order. A thread that has run them all goes on as the {@link
- * #writer}, and an idle writer goes on to commit. So a single write needs one thread from its request to its commit.
+ * Runs the short tasks of some connections, one at a time and in order. A thread that has run them all goes on as the
+ * {@link #writer}, and an idle writer goes on to commit. So a single write needs one thread from its request to its
+ * commit.
  *
  * <p>Threading: any thread.
  */
@@ -15,8 +16,8 @@ final class CallLoop implements FollowUpExecutor {
     private static final int TASKS_BEFORE_WRITER = 256;
 
     /**
-     * As the lane, for handing writes to the engine. That waits while the disk is behind, and the lane goes on. A commit waits
-     * for no further write, because that write may be waiting for the commit.
+     * As the lane, for handing writes to the engine. That waits while the disk is behind, and the lane goes on. A
+     * commit waits for no further write, because that write may be waiting for the commit.
      */
     final SerialExecutor writer = new SerialExecutor(this::startWriter, 0);
 

@@ -210,7 +210,9 @@ final class GrpcCall implements Stream.Listener {
         });
     }
 
-    /** Runs a step again and again, until it completes with false. The memory that a step takes is released after it. */
+    /**
+     * Runs a step again and again, until it completes with false. The memory that a step takes is released after it.
+     */
     CompletableFuture<Void> repeat(Task<CompletableFuture<Boolean>> step) {
         CompletableFuture<Void> done = new CompletableFuture<>();
         repeat(step, memory.used(), done);
@@ -452,9 +454,9 @@ final class GrpcCall implements Stream.Listener {
     }
 
     /**
-     * How many idle timeouts a write may wait for the client. A library takes megabytes ahead, and asks for more only when
-     * its program has read much of them. Until then, a slow reader looks like one that has stopped. It
-     * gets no such patience if it holds memory that others lack.
+     * How many idle timeouts a write may wait for the client. A library takes megabytes ahead, and asks for more only
+     * when its program has read much of them. Until then, a slow reader looks like one that has stopped. It gets no
+     * such patience if it holds memory that others lack.
      */
     private long timeoutsToRead() {
         boolean inTheWay = memory.isCounted() && server.memory.refusals() != refusalsSeen;

@@ -45,8 +45,8 @@ final class GrpcConnection {
     }
 
     /**
-     * Starts all writes. Each write calls this when it ends, because Jetty then collects the others and sends them with one
-     * system call. Any thread may call this.
+     * Starts all writes. Each write calls this when it ends, because Jetty then collects the others and sends them with
+     * one system call. Any thread may call this.
      */
     void flush() {
         for (Runnable write; (write = writes.poll()) != null; ) {

@@ -200,8 +200,8 @@ final class GrpcResponseWriter {
     }
 
     /**
-     * Gives up a client that does not read. The status overtakes the write in progress, which then fails. Jetty's stream
-     * takes one write at a time, so the status goes to its session.
+     * Gives up a client that does not read. The status overtakes the write in progress, which then fails. Jetty's
+     * stream takes one write at a time, so the status goes to its session.
      */
     void giveUp(GrpcStatus how) {
         if (statusSent) {

@@ -41,15 +41,17 @@ import org.jspecify.annotations.Nullable;
 /**
  * Takes the calls of all connections of HTTP/2, admits them, and runs their methods.
  *
- * <p>Each connection belongs to one of a few lanes. A lane runs short tasks one after the other, on a thread of the HTTP
- * server. So a put or a get needs no thread of its own, and many of them share each change of threads.
+ * <p>Each connection belongs to one of a few lanes. A lane runs short tasks one after the other, on a thread of the
+ * HTTP server. So a put or a get needs no thread of its own, and many of them share each change of threads.
  *
  * <p>Threading: any thread.
  */
 public final class GrpcServer implements Http2Protocol {
     private static final long LOOK_MILLIS = 100;
 
-    /** The most calls that count neither as requests nor as watchers: health checks, and refusals that are not sent yet. */
+    /**
+     * The most calls that count neither as requests nor as watchers: health checks, and refusals that are not sent yet.
+     */
     private static final int OTHERS_MAX = 2_000;
 
     private static final Pattern TIMEOUT = Pattern.compile("([0-9]{1,8})([HMSmun])");

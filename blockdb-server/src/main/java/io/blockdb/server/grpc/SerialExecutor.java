@@ -10,8 +10,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs tasks one at a time and in order, on a borrowed thread. Waking a thread costs more than most of these tasks. So tasks
- * can gather before a thread is woken, and a thread that has run them all goes on with a follow-up.
+ * Runs tasks one at a time and in order, on a borrowed thread. Waking a thread costs more than most of these tasks. So
+ * tasks can gather before a thread is woken, and a thread that has run them all goes on with a follow-up.
  *
  * <p>Threading: any thread.
  */

@@ -99,7 +99,10 @@ record WatchMethod(GrpcArguments asked, Feed feed) {
         }
     }
 
-    /** The fields of a message can be written one after the other. So the id is each watcher's own, and all share the entry. */
+    /**
+     * The fields of a message can be written one after the other. So the id is each watcher's own, and all share the
+     * entry.
+     */
     private enum GrpcEventFormat implements EventFormat {
         FORM;
 

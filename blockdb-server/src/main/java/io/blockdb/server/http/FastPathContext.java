@@ -30,8 +30,8 @@ import org.eclipse.jetty.server.Response;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request that takes the {@link FastPathHandler}, as handlers see it. It keeps the response to itself until that is sent, so
- * a handler that has run out of time cannot change the next response of the connection.
+ * A request that takes the {@link FastPathHandler}, as handlers see it. It keeps the response to itself until that is
+ * sent, so a handler that has run out of time cannot change the next response of the connection.
  *
  * <p>Threading: one thread at a time.
  */

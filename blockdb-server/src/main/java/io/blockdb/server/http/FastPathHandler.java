@@ -20,8 +20,8 @@ import org.eclipse.jetty.util.Callback;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves put, get, batch and their proofs without the servlet layer and Javalin's router. It has no rules of its own: it runs the steps
- * of {@link HttpRouter} and the route's handler on a {@link FastPathContext}.
+ * Serves put, get, batch and their proofs without the servlet layer and Javalin's router. It has no rules of its own:
+ * it runs the steps of {@link HttpRouter} and the route's handler on a {@link FastPathContext}.
  *
  * <p>Threading: any thread.
  */

@@ -57,8 +57,8 @@ public final class HttpArguments {
     }
 
     /**
-     * Restores the slashes that a proxy has merged. The clients cannot use the alphabet for URLs in a path, because 0.3.0
-     * refuses it. They send a copy of the key in a parameter that 0.3.0 ignores.
+     * Restores the slashes that a proxy has merged. The clients cannot use the alphabet for URLs in a path, because
+     * 0.3.0 refuses it. They send a copy of the key in a parameter that 0.3.0 ignores.
      *
      * @param copy counts only if it differs from the path in nothing but adjacent slashes
      */

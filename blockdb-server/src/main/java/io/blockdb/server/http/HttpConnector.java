@@ -85,7 +85,10 @@ final class HttpConnector extends ServerConnector {
                     : task;
         }
 
-        /** The selector reads once in each round, so that no client keeps it from the others. The rest waits for the next. */
+        /**
+         * The selector reads once in each round, so that no client keeps it from the others. The rest waits for the
+         * next.
+         */
         @Override
         public int fill(ByteBuffer buffer) throws IOException {
             if (hasRead) {

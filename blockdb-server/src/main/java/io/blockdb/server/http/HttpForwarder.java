@@ -21,9 +21,9 @@ import org.eclipse.jetty.server.Server;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes a request for one ledger to a member that holds it. The request travels over the port for members, and enters that
- * member's HTTP server through a connector in memory. So the same routes answer it, for the principal that this member has
- * authenticated.
+ * Passes a request for one ledger to a member that holds it. The request travels over the port for members, and enters
+ * that member's HTTP server through a connector in memory. So the same routes answer it, for the principal that this
+ * member has authenticated.
  *
  * <p>Threading: any thread.
  */
@@ -108,8 +108,8 @@ public final class HttpForwarder {
     }
 
     /**
-     * Has a holder of a shard answer a GET, or a POST whose body was read. No thread of the HTTP server waits, because that
-     * member's may wait for this one.
+     * Has a holder of a shard answer a GET, or a POST whose body was read. No thread of the HTTP server waits, because
+     * that member's may wait for this one.
      */
     public CompletableFuture<Answer> passOn(Context ctx, int shard) throws IOException {
         boolean reads = !ctx.method().equals(HandlerType.POST);

@@ -160,7 +160,9 @@ public final class HttpRouter {
                 && String.valueOf(ctx.contentType()).startsWith("application/grpc");
     }
 
-    /** Clients of gRPC hide the body of an error. Some also hide these headers of a 404, so the log has the cause too. */
+    /**
+     * Clients of gRPC hide the body of an error. Some also hide these headers of a 404, so the log has the cause too.
+     */
     private void refuseGrpc(Context ctx) {
         String cause =
                 "gRPC needs HTTP/2, but a call has arrived over HTTP/1.1. With TLS, the server chooses HTTP/1.1 if a"

@@ -7,7 +7,10 @@ import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.jspecify.annotations.Nullable;
 
-/** What {@link Context} offers only through the servlet, for requests with a servlet and {@linkplain FastPathHandler without}. */
+/**
+ * What {@link Context} offers only through the servlet, for requests with a servlet and
+ * {@linkplain FastPathHandler without}.
+ */
 final class JettyAccess {
     private JettyAccess() {}
 

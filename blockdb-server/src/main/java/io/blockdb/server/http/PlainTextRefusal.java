@@ -20,8 +20,8 @@ import org.eclipse.jetty.util.BufferUtil;
  * Tells clients that send plain HTTP to a TLS port to use https. The first byte is enough to decide: a handshake begins
  * with 22, a request with a letter. Jetty's own detector would keep a buffer for every silent connection.
  *
- * <p>Only the probes of a supervisor pass. Those of Kubernetes cannot show a client certificate, and the container image
- * has no small program that speaks TLS.
+ * <p>Only the probes of a supervisor pass. Those of Kubernetes cannot show a client certificate, and the container
+ * image has no small program that speaks TLS.
  */
 final class PlainTextRefusal extends AbstractConnectionFactory {
     private static final Set<String> PROBES = Set.of("/health/live", "/health/ready", "/health/readable");

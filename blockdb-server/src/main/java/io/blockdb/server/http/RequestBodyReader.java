@@ -271,8 +271,8 @@ public final class RequestBodyReader {
     }
 
     /**
-     * The threads that serve requests. A handler must not run on the thread that completes a request's future, which others
-     * wait for.
+     * The threads that serve requests. A handler must not run on the thread that completes a request's future, which
+     * others wait for.
      */
     static Executor threads(Context ctx) {
         Request request = JettyAccess.request(ctx);

@@ -67,7 +67,9 @@ public final class RequestMemory {
         body.close();
     }
 
-    /** Counts the body as one of at least this length. A body grows while it arrives, and when it is unpacked or parsed. */
+    /**
+     * Counts the body as one of at least this length. A body grows while it arrives, and when it is unpacked or parsed.
+     */
     public void countBodyAs(long length) {
         // One body of the largest size always fits if no other request takes memory.
         long missing = Math.min(BODY_COPIES * length, budget.largest()) - body.held();
@@ -77,8 +79,8 @@ public final class RequestMemory {
     }
 
     /**
-     * Says that the request has changed the database. A refusal would now invite a repeat. So the response takes over the
-     * memory of the body, and is sent even if that is too little.
+     * Says that the request has changed the database. A refusal would now invite a repeat. So the response takes over
+     * the memory of the body, and is sent even if that is too little.
      */
     public void markWritten() {
         written = true;
@@ -102,7 +104,9 @@ public final class RequestMemory {
         }
     }
 
-    /** Counts a part of a streamed response in place of its values. Escapes can make it six times as long as they are. */
+    /**
+     * Counts a part of a streamed response in place of its values. Escapes can make it six times as long as they are.
+     */
     void countPartAs(int length) {
         long missing = length - SMALL_PART - values.held();
         if (missing > 0) {
@@ -141,7 +145,9 @@ public final class RequestMemory {
         }
     }
 
-    /** Counts the part of a response that was not counted while it was written. The answer to a write is never refused. */
+    /**
+     * Counts the part of a response that was not counted while it was written. The answer to a write is never refused.
+     */
     static void countWhole(Context ctx, int length) {
         RequestMemory memory = ctx.attribute(ATTRIBUTE);
         if (memory != null && memory.responseLength < length) {

@@ -195,8 +195,8 @@ public final class Metrics implements AutoCloseable {
     }
 
     /**
-     * Renames two of Micrometer's metrics to follow Prometheus' naming rules: seconds instead of nanoseconds, and no suffix
-     * {@code _count} outside of histograms.
+     * Renames two of Micrometer's metrics to follow Prometheus' naming rules: seconds instead of nanoseconds, and no
+     * suffix {@code _count} outside of histograms.
      */
     private static final class PrometheusNameFilter implements MeterFilter {
         @Override

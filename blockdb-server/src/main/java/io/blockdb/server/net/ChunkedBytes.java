@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * The bytes of a response or an event, in pieces. A single array of several megabytes needs that many adjacent heap regions. A
- * small heap runs out of those after a few such arrays, even if much of it is free.
+ * The bytes of a response or an event, in pieces. A single array of several megabytes needs that many adjacent heap
+ * regions. A small heap runs out of those after a few such arrays, even if much of it is free.
  *
  * <p>Threading: written by one thread, then read by any.
  */

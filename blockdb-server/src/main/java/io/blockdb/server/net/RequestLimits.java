@@ -67,7 +67,8 @@ public final class RequestLimits {
     }
 
     /**
-     * Waits until a request may build an answer that can be large, but is mostly small. Run the result once, afterwards.
+     * Waits until a request may build an answer that can be large, but is mostly small. Run the result once,
+     * afterwards.
      *
      * @throws StoreException if that takes too long
      */

@@ -14,8 +14,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The settings that protect the data from clients. Members tell each other theirs, so that one careless member does not open the
- * cluster.
+ * The settings that protect the data from clients. Members tell each other theirs, so that one careless member does not
+ * open the cluster.
  *
  * @param levels how strict each setting is, by its name; more is stricter. Each table of the log of reads has an entry
  */
@@ -50,8 +50,8 @@ public record AccessPolicy(Map<String, Long> levels) {
     }
 
     /**
-     * What every member must apply. A setting is relaxed only as far as more than half of all members are known to allow. A member
-     * that has never answered, or that runs an older release, allows nothing and demands nothing.
+     * What every member must apply. A setting is relaxed only as far as more than half of all members are known to
+     * allow. A member that has never answered, or that runs an older release, allows nothing and demands nothing.
      *
      * @return null until a majority has answered
      */
@@ -107,7 +107,9 @@ public record AccessPolicy(Map<String, Long> levels) {
         return new AccessPolicy(stricter);
     }
 
-    /** Says which settings are weaker than those of the majority, or that only a minority authenticates. Names no table. */
+    /**
+     * Says which settings are weaker than those of the majority, or that only a minority authenticates. Names no table.
+     */
     public String weakness(AccessPolicy majority) {
         if (isOn(AuthSettings.ENABLED) && !majority.equals(NONE) && !majority.isOn(AuthSettings.ENABLED)) {
             return "it has auth.enabled, but most members do not. Anybody can read and write through those."

@@ -41,7 +41,8 @@ public record ClusterStatus(
      * @param matchHeight height of the newest block that it is known to have; 0 if that is not known
      * @param headHash hash of that block in hex; empty if it is not known
      * @param lagBlocks how many blocks it lacks of the longest ledger that is known
-     * @param lagMillis age of the oldest block that it lacks, or an upper bound if this node lacks it too; 0 without lag
+     * @param lagMillis age of the oldest block that it lacks, or an upper bound if this node lacks it too; 0 without
+     *     lag
      * @param clockOffset how many milliseconds its clock is ahead of this node's; negative if it is behind
      * @param holdsErased whether its disk may still hold a value that was erased
      * @param problem what it waits for, or why it is not up to date; empty if it is well

@@ -30,21 +30,25 @@ import org.slf4j.LoggerFactory;
  * Opens a database, and opens it again after a write or sync of its ledger has failed, or if its index is damaged.
  *
  * <ol>
- *   <li>The database stays open for reading until the disk accepts writes again. {@link DiskProbe} checks that at once, and then at
- *       growing intervals.
+ *   <li>The database stays open for reading until the disk accepts writes again. {@link DiskProbe} checks that at once,
+ *       and then at growing intervals.
  *   <li>The database is closed and opened. Until the end of the ledger is checked and indexed, nothing can be read.
  *   <li>If the database cannot be opened for writing, it is opened read-only, and these steps are repeated.
  * </ol>
  *
- * <p>A damaged ledger is opened read-only and stays so, because only a person can repair it. A database that has lost its
- * lock is closed, and stays so. A database that was restored to the past stays open for reading until its mark is deleted.
+ * <p>A damaged ledger is opened read-only and stays so, because only a person can repair it. A database that has lost
+ * its lock is closed, and stays so. A database that was restored to the past stays open for reading until its mark is
+ * deleted.
  *
  * <p>Threading: a thread of its own opens and closes the database. All methods may be called from any thread.
  */
 final class DatabaseSupervisor {
     private static final Logger LOG = LoggerFactory.getLogger(DatabaseSupervisor.class);
 
-    /** How often to check whether the database still accepts writes. Failures in the background are not reported otherwise. */
+    /**
+     * How often to check whether the database still accepts writes. Failures in the background are not reported
+     * otherwise.
+     */
     private static final long WATCH_MILLIS = 1_000;
 
     /** A database that fails again within this time is not opened again at once. */
@@ -267,7 +271,9 @@ final class DatabaseSupervisor {
         }
     }
 
-    /** Opens the database again if necessary. Returns the milliseconds until the next attempt, or -1 if none is needed. */
+    /**
+     * Opens the database again if necessary. Returns the milliseconds until the next attempt, or -1 if none is needed.
+     */
     private long tryToOpen() {
         BlockDb held = db;
         Throwable failure = held == null ? null : held.engine().writeFailure();

@@ -8,7 +8,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * Checks whether a disk accepts writes. This is done before a database that can still be read is closed and opened again.
+ * Checks whether a disk accepts writes. This is done before a database that can still be read is closed and opened
+ * again.
  *
  * <p>Threading: one thread at a time.
  */

@@ -10,9 +10,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Refuses clients' writes while the free space is below a watermark. The watermark is higher than the engine's own reserve, so the
- * server still has room for what it writes itself: checkpoints and records of erasures. If the ledger has a volume of
- * its own, the watermark holds for both.
+ * Refuses clients' writes while the free space is below a watermark. The watermark is higher than the engine's own
+ * reserve, so the server still has room for what it writes itself: checkpoints and records of erasures. If the ledger
+ * has a volume of its own, the watermark holds for both.
  *
  * <p>Threading: any thread.
  */

@@ -13,8 +13,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * A database that only this process writes. After a failed write, {@link DatabaseSupervisor} opens it again. While the disk is nearly full,
- * {@link DiskSpaceMonitor} refuses writes.
+ * A database that only this process writes. After a failed write, {@link DatabaseSupervisor} opens it again. While the
+ * disk is nearly full, {@link DiskSpaceMonitor} refuses writes.
  *
  * <p>Threading: any thread.
  */
@@ -37,8 +37,8 @@ public final class EmbeddedNode extends LocalNode {
     }
 
     /**
-     * Starts to open the database, and returns at once. Nothing is served until it is open. {@link #awaitOpen} reports how that
-     * ended.
+     * Starts to open the database, and returns at once. Nothing is served until it is open. {@link #awaitOpen} reports
+     * how that ended.
      *
      * @param directory the data directory
      * @param options how it is opened

@@ -89,8 +89,8 @@ final class MemberSettings {
     }
 
     /**
-     * The host under which the other members reach this one: the one in its own entry in the list of peers, else the one that it
-     * listens on. A server that listens on all addresses takes the one from which it reaches a peer.
+     * The host under which the other members reach this one: the one in its own entry in the list of peers, else the
+     * one that it listens on. A server that listens on all addresses takes the one from which it reaches a peer.
      */
     private static String advertisedHost(String listening, ServerConfig config, List<Peer> peers) throws IOException {
         Peer own = config.ownPeer();

@@ -33,8 +33,8 @@ import org.jspecify.annotations.Nullable;
  */
 public interface Node extends Replica, AutoCloseable {
     /**
-     * Waits until the database is open, and in a cluster until this node is a member. The database may then be read-only: {@link
-     * #status} says whether and why.
+     * Waits until the database is open, and in a cluster until this node is a member. The database may then be
+     * read-only: {@link #status} says whether and why.
      *
      * @throws IOException as {@link BlockDb#open}, if there is nothing to serve and waiting does not help
      */
@@ -90,8 +90,8 @@ public interface Node extends Replica, AutoCloseable {
             throws IOException;
 
     /**
-     * Waits until all members that answer have overwritten an erased value and deleted it from their Raft logs, or until the time is
-     * over. Returns how far each member is; empty without a cluster.
+     * Waits until all members that answer have overwritten an erased value and deleted it from their Raft logs, or
+     * until the time is over. Returns how far each member is; empty without a cluster.
      *
      * @param erasure the result of {@link #erase}
      */
@@ -106,8 +106,8 @@ public interface Node extends Replica, AutoCloseable {
     KeyRotation rotateKey(KeyChange change, String author) throws IOException;
 
     /**
-     * A checkpoint with the signatures of a majority of the cluster, which covers what this server has applied. Without a cluster,
-     * that of {@link BlockDb#checkpoint}.
+     * A checkpoint with the signatures of a majority of the cluster, which covers what this server has applied. Without
+     * a cluster, that of {@link BlockDb#checkpoint}.
      */
     default Checkpoint cosignedCheckpoint() throws IOException {
         return database().checkpoint();
@@ -119,8 +119,8 @@ public interface Node extends Replica, AutoCloseable {
     }
 
     /**
-     * Adds the signatures of a majority of the cluster to a checkpoint that this server has signed. Each member checks the
-     * confirmation of a proof of state for itself.
+     * Adds the signatures of a majority of the cluster to a checkpoint that this server has signed. Each member checks
+     * the confirmation of a proof of state for itself.
      */
     default Checkpoint cosigned(Checkpoint own) throws IOException {
         return own;
@@ -130,8 +130,8 @@ public interface Node extends Replica, AutoCloseable {
     String ledgerId();
 
     /**
-     * How often the database was opened, plus how often it was closed to be opened again. If this number has changed during a
-     * request, the closing may have caused the request's failure.
+     * How often the database was opened, plus how often it was closed to be opened again. If this number has changed
+     * during a request, the closing may have caused the request's failure.
      */
     long openings();
 
@@ -154,14 +154,16 @@ public interface Node extends Replica, AutoCloseable {
     NodeStatus status();
 
     /**
-     * Why the next member of the cluster may not be stopped yet, although this node serves. Empty if it holds and follows
-     * everything that it should.
+     * Why the next member of the cluster may not be stopped yet, although this node serves. Empty if it holds and
+     * follows everything that it should.
      */
     default String unready() {
         return "";
     }
 
-    /** Why this node cannot answer current reads; empty if it can. A member needs a leader for them, and must follow it. */
+    /**
+     * Why this node cannot answer current reads; empty if it can. A member needs a leader for them, and must follow it.
+     */
     default String unreadable() {
         NodeStatus status = status();
         if (!status.readable()) {
@@ -173,13 +175,16 @@ public interface Node extends Replica, AutoCloseable {
     /**
      * What is wrong with the cluster.
      *
-     * @param fresh whether to ask the members now, which takes up to a second; otherwise the answer is a few seconds old
+     * @param fresh whether to ask the members now, which takes up to a second; otherwise the answer is a few seconds
+     *     old
      */
     default ClusterHealth clusterHealth(boolean fresh) {
         return ClusterHealth.ALONE;
     }
 
-    /** Sets what adds a problem of this server to {@link #clusterHealth}. It gives an empty text while there is none. */
+    /**
+     * Sets what adds a problem of this server to {@link #clusterHealth}. It gives an empty text while there is none.
+     */
     default void reportWarning(Supplier<String> warning) {}
 
     /** What the majority of the cluster demands. The members are asked every few seconds. */

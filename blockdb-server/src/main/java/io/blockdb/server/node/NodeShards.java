@@ -192,8 +192,8 @@ public final class NodeShards {
     }
 
     /**
-     * This member's replica of one shard, as a node with one ledger. It is unavailable while the member holds none. Do not write
-     * keys of clients to it.
+     * This member's replica of one shard, as a node with one ledger. It is unavailable while the member holds none. Do
+     * not write keys of clients to it.
      */
     public Node node(int shard) {
         return new OneShard(shard);

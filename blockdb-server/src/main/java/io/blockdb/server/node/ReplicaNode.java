@@ -28,7 +28,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One ledger of a member of a cluster. Reads are answered from this member's copy; writes go to all members that hold it.
+ * One ledger of a member of a cluster. Reads are answered from this member's copy; writes go to all members that hold
+ * it.
  *
  * <p>Threading: any thread.
  */

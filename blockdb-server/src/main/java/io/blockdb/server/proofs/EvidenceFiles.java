@@ -82,8 +82,8 @@ public final class EvidenceFiles {
                 throws IOException;
 
         /**
-         * As {@link #answerWithBreaks}. A member of release 0.5.0 refuses the call, so the caller knows that the part has no record
-         * outside the answer.
+         * As {@link #answerWithBreaks}. A member of release 0.5.0 refuses the call, so the caller knows that the part
+         * has no record outside the answer.
          */
         byte[] answerWithoutOtherRecords(AnswerRequest request, Recording recording, boolean admin, int bytesMax)
                 throws IOException;
@@ -135,7 +135,10 @@ public final class EvidenceFiles {
         return withBreaks ? newestServed(newest, older) : older.run();
     }
 
-    /** A shard whose members all run an older release serves only the older call. The file's verdict then says what it lacks. */
+    /**
+     * A shard whose members all run an older release serves only the older call. The file's verdict then says what it
+     * lacks.
+     */
     private static byte[] newestServed(Task<byte[]> newest, Task<byte[]> older) throws IOException {
         try {
             return newest.run();
@@ -172,7 +175,10 @@ public final class EvidenceFiles {
         }
     }
 
-    /** The file in version 4. It goes without the proof of completeness if an older member would add other records for that. */
+    /**
+     * The file in version 4. It goes without the proof of completeness if an older member would add other records for
+     * that.
+     */
     private byte[] answerWithBreaks(AccessGuard guard, AnswerRequest request, boolean admin) throws IOException {
         Recording recording = request.question().recording(node.store());
         EvidenceSelection table = request.question().wholeTable();

@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The keys that the client of a verified write trusts. If they cannot reach its threshold, the client could never verify
- * the write, so the server refuses it. This only spares honest parties a write in doubt, and proves nothing.
+ * The keys that the client of a verified write trusts. If they cannot reach its threshold, the client could never
+ * verify the write, so the server refuses it. This only spares honest parties a write in doubt, and proves nothing.
  *
  * @param ids the key ids, of any ledgers
  * @param threshold how many members must sign with such a key

@@ -158,8 +158,8 @@ final class LedgerProver implements MemberProofCalls {
     }
 
     /**
-     * A transaction over shards is acknowledged before its parts have written their entries. A proof shows only entries, so
-     * the parts of committed transactions are finished first. Returns whether there were any.
+     * A transaction over shards is acknowledged before its parts have written their entries. A proof shows only
+     * entries, so the parts of committed transactions are finished first. Returns whether there were any.
      */
     private static boolean finishParts(Shards all, BlockDb db, TableName table) throws IOException {
         boolean any = false;

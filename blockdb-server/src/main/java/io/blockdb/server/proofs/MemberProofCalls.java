@@ -45,7 +45,9 @@ public interface MemberProofCalls {
     /** One page of a proof of state. */
     StateProof state(StateRequest request) throws IOException;
 
-    /** The proof of a key's newest entry, with a tail if that saves a wait. A member of release 0.4.0 lacks this call. */
+    /**
+     * The proof of a key's newest entry, with a tail if that saves a wait. A member of release 0.4.0 lacks this call.
+     */
     TailedProof stateWithTail(StateRequest request, TailedProof.Known known) throws IOException;
 
     /** What a transaction has written in the ledger; null unless it is committed or done there. */

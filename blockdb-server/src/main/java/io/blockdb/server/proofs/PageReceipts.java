@@ -11,8 +11,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The receipts of one page of a scan. Those of a local ledger share a checkpoint, so the members cosign once, and beside a writer the
- * client needs one consistency proof.
+ * The receipts of one page of a scan. Those of a local ledger share a checkpoint, so the members cosign once, and
+ * beside a writer the client needs one consistency proof.
  *
  * <p>Threading: one thread.
  */
@@ -31,7 +31,10 @@ public final class PageReceipts {
         this.cosigned = cosigned;
     }
 
-    /** As {@link ProofService#receipt(LedgerTarget, TableName, byte[], long, boolean)}, for an entry that the scan has listed. */
+    /**
+     * As {@link ProofService#receipt(LedgerTarget, TableName, byte[], long, boolean)}, for an entry that the scan has
+     * listed.
+     */
     public @Nullable Receipt of(LedgerTarget target, byte[] key, long sequence) throws IOException {
         Shared shared = byShard.get(target.shard());
         if (shared != null && sequence < shared.entries && proofs.isHere(target)) {

@@ -139,8 +139,8 @@ public final class ProofService {
     }
 
     /**
-     * As {@link #state(LedgerTarget, StateRequest, Runnable)}. Rights are granted for whole tables, so the caller could get
-     * each receipt of a tail by itself.
+     * As {@link #state(LedgerTarget, StateRequest, Runnable)}. Rights are granted for whole tables, so the caller could
+     * get each receipt of a tail by itself.
      *
      * @param known the tail that the caller has checked last; null if it takes none
      */
@@ -168,7 +168,9 @@ public final class ProofService {
         return seesValue(here ? target.guard().now() : reader(target), request.table()) ? proof : proof.withheld();
     }
 
-    /** A member of an older release does not serve tails. So after a failed attempt, the shard is not asked for a while. */
+    /**
+     * A member of an older release does not serve tails. So after a failed attempt, the shard is not asked for a while.
+     */
     private TailedProof stateOfAnother(int shard, StateRequest request, TailedProof.@Nullable Known known)
             throws IOException {
         Long failed = tailFailedAt.get(shard);
@@ -306,8 +308,8 @@ public final class ProofService {
     }
 
     /**
-     * Says why a client could not verify a write to a ledger. Returns null if it could, or if this member does not hold the
-     * ledger.
+     * Says why a client could not verify a write to a ledger. Returns null if it could, or if this member does not hold
+     * the ledger.
      */
     public @Nullable String refusal(LedgerTarget target, KeyPrecondition client) throws IOException {
         if (!isHere(target) || client.holdsFor(KeyPrecondition.signing(database(target)))) {

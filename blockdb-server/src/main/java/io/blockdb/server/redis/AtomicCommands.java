@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param calls the commands, in order
  * @param watched for each key that must not have changed, what {@link Keyspace#version} has said
- * @param places null for a single command. Otherwise the reply is an array, and this receives where each element begins.
- *     The elements of commands that are not about keys are left out
+ * @param places null for a single command. Otherwise the reply is an array, and this receives where each element
+ *     begins. The elements of commands that are not about keys are left out
  * @param onBehalfOf the end user and the reference of what they write
  */
 record AtomicCommands(List<RedisCall> calls, Map<RedisKey, Long> watched, int @Nullable [] places, Author onBehalfOf) {

@@ -25,8 +25,8 @@ final class KeyCommands {
     private static final int SCANNED = 10;
 
     /**
-     * A cursor of {@code SCAN} is the sequence of the last key's entry, with its shard above this many bits. So it stays
-     * below 2^53, and clients in JavaScript can hold it in a number.
+     * A cursor of {@code SCAN} is the sequence of the last key's entry, with its shard above this many bits. So it
+     * stays below 2^53, and clients in JavaScript can hold it in a number.
      */
     private static final int SEQUENCE_BITS = 47;
 

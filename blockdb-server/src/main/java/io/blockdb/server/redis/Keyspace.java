@@ -111,8 +111,8 @@ final class Keyspace {
     }
 
     /**
-     * What {@code WATCH} remembers of a key: the sequence of its last change, which may be an erasure. For an absent key it is
-     * negative: the complement of the lowest sequence that a later entry can have.
+     * What {@code WATCH} remembers of a key: the sequence of its last change, which may be an erasure. For an absent
+     * key it is negative: the complement of the lowest sequence that a later entry can have.
      */
     long version(byte[] key) throws IOException {
         Revision newest = find(key);

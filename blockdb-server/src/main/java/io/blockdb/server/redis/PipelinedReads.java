@@ -7,8 +7,8 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Consecutive reads of one client whose lines are not yet in the log of reads. A system call for each line would cost more
- * than the read. If the lines cannot be written, errors replace the replies.
+ * Consecutive reads of one client whose lines are not yet in the log of reads. A system call for each line would cost
+ * more than the read. If the lines cannot be written, errors replace the replies.
  *
  * <p>Threading: as {@link RedisSession}.
  */

@@ -24,7 +24,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: one thread at a time.
  */
 final class PipelinedWrites {
-    /** A batch ends when it has this many keys or bytes. With one more command, it is still within the ledger's limits. */
+    /**
+     * A batch ends when it has this many keys or bytes. With one more command, it is still within the ledger's limits.
+     */
     private static final int KEYS_MAX = 1_000;
 
     private static final int BYTES_MAX = 1 << 20;
@@ -90,8 +92,8 @@ final class PipelinedWrites {
     }
 
     /**
-     * Adds a command that only puts, and writes its reply in advance. Nothing may be sent before {@link #settle}. If this
-     * fails, nothing was added.
+     * Adds a command that only puts, and writes its reply in advance. Nothing may be sent before {@link #settle}. If
+     * this fails, nothing was added.
      *
      * @return false if the command cannot be added before {@link #settle}, or must be run alone
      */

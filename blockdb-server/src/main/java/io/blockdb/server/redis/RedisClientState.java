@@ -194,8 +194,8 @@ final class RedisClientState {
     }
 
     /**
-     * The error reply for a failure. Its code is the one for which clients of Redis wait or connect again. A missing right
-     * goes into the security log.
+     * The error reply for a failure. Its code is the one for which clients of Redis wait or connect again. A missing
+     * right goes into the security log.
      */
     String explain(String command, Throwable thrown) {
         Throwable failure = Task.cause(thrown);

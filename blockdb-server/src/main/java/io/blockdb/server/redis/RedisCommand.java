@@ -41,8 +41,8 @@ record RedisCommand(
     }
 
     /**
-     * What a command does with keys. It may be run again after a conflict, so it must do nothing else. It throws a {@link
-     * CommandException} only before its first change, because the other commands of a transaction go on.
+     * What a command does with keys. It may be run again after a conflict, so it must do nothing else. It throws a
+     * {@link CommandException} only before its first change, because the other commands of a transaction go on.
      */
     interface Data {
         void run(Keyspace keys, RedisRequest request, RedisReply reply) throws IOException;

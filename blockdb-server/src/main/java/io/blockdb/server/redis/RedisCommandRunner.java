@@ -266,7 +266,9 @@ final class RedisCommandRunner {
         }
     }
 
-    /** A single ledger here already has all that the transaction has read. So this waits only with shards, on a worker. */
+    /**
+     * A single ledger here already has all that the transaction has read. So this waits only with shards, on a worker.
+     */
     private StoreSnapshot present(TableName table, byte[] key) throws IOException {
         Consistency needed = client.store().waitsForMembers() ? Consistency.LINEARIZABLE : Consistency.EVENTUAL;
         return Task.await(client.store().read(now.consistency(needed, 0).only(table, key)));
@@ -282,7 +284,9 @@ final class RedisCommandRunner {
         return large && (call.is("del") || call.is("unlink")) ? delete(call, 1, 0) : run(AtomicCommands.of(call));
     }
 
-    /** Reads what the command before has seen. After a failure, the command is run in the usual way, which explains it. */
+    /**
+     * Reads what the command before has seen. After a failure, the command is run in the usual way, which explains it.
+     */
     private boolean isReadAtOnce(RedisCall call) {
         Keyspace keys = shared;
         if (keys == null

@@ -20,8 +20,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The connection of one client. Reads commands, has them run in order, and sends the replies. While replies wait for the
- * client, no command is run. Its input is still read, because many clients send a whole pipeline before they read.
+ * The connection of one client. Reads commands, has them run in order, and sends the replies. While replies wait for
+ * the client, no command is run. Its input is still read, because many clients send a whole pipeline before they read.
  *
  * <p>Threading: everything happens in {@link ConnectionExecutor}, mostly on the thread that noticed the input.
  */

@@ -67,7 +67,10 @@ final class RedisReply {
         return rest.stream();
     }
 
-    /** Appends the next bytes of what was {@link #cut}. It says what was committed, so it never fails for lack of memory. */
+    /**
+     * Appends the next bytes of what was {@link #cut}. It says what was committed, so it never fails for lack of
+     * memory.
+     */
     void restore(ChunkedBytes.Stream cut, int length) {
         Objects.checkFromIndexSize(0, length, cut.available());
         grow(length, true);

@@ -203,7 +203,9 @@ final class RedisSession {
         return start(call);
     }
 
-    /** Fails if the client lacks the rights for a command that is put off. The store checks them again when it is run. */
+    /**
+     * Fails if the client lacks the rights for a command that is put off. The store checks them again when it is run.
+     */
     private void check(RedisCall call) throws IOException {
         if (call.is("publish")) {
             client.store().check(PubSubChannels.TABLE, true);

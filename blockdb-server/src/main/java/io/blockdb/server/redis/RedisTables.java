@@ -13,8 +13,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
 
 /**
- * The tables in which Redis' numbered databases are kept: {@code redis} for 0, {@code redis-1} for 1 and so on. The first
- * write creates them, versioned and erasable.
+ * The tables in which Redis' numbered databases are kept: {@code redis} for 0, {@code redis-1} for 1 and so on. The
+ * first write creates them, versioned and erasable.
  *
  * <p>Threading: any thread.
  */

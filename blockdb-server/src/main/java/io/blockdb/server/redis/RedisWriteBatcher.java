@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  * cost several times the processor time. The selector's thread also sends the replies, so a write passes two threads:
  * this one and the one that commits.
  *
- * <p>Writes with different credentials, and of the same key, are never in one batch. They reach the ledger in the order in
- * which they came.
+ * <p>Writes with different credentials, and of the same key, are never in one batch. They reach the ledger in the order
+ * in which they came.
  *
  * <p>A shared batch never waits for a transaction's lock, because that would delay all of its clients. The database
  * rejects it instead, at once, and each client's writes then become a batch of their own, which may wait. Until that

@@ -144,7 +144,10 @@ final class SessionCommands {
         reply.bulk("modules").array(0);
     }
 
-    /** {@link MultiState} has taken the name. Outside a transaction, a pooled connection would keep it for the next user. */
+    /**
+     * {@link MultiState} has taken the name. Outside a transaction, a pooled connection would keep it for the next
+     * user.
+     */
     private static void actor(RedisSession session, RedisRequest request, RedisReply reply) {
         if (!session.multi().hasEndUser()) {
             throw new CommandException("ERR BLOCKDB.ACTOR without MULTI");

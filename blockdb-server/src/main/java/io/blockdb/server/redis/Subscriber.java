@@ -18,8 +18,8 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one client has subscribed to, and the messages that wait for it. A client that would hold up publishers loses its
- * connection.
+ * What one client has subscribed to, and the messages that wait for it. A client that would hold up publishers loses
+ * its connection.
  *
  * <p>Threading: publishers call {@link #matching} and {@link #receive}. All else is as in {@link RedisSession}.
  */

@@ -67,7 +67,10 @@ public final class AccessGuard {
         return new GuardedPrincipals(authenticator, node, facts, this);
     }
 
-    /** Whether the caller would still be admitted. Unlike {@link #now}, this notices that a session or a token has expired. */
+    /**
+     * Whether the caller would still be admitted. Unlike {@link #now}, this notices that a session or a token has
+     * expired.
+     */
     public boolean isAdmitted() throws IOException {
         return authenticator.reauthenticate(facts, caller()) != null;
     }
@@ -141,8 +144,8 @@ public final class AccessGuard {
     }
 
     /**
-     * Completes with the rights that hold for what was read before, or is written next, in any ledger. One ledger has its revocations before
-     * the values that follow them. With shards, shard 0 must catch up first.
+     * Completes with the rights that hold for what was read before, or is written next, in any ledger. One ledger has
+     * its revocations before the values that follow them. With shards, shard 0 must catch up first.
      */
     public CompletableFuture<Caller> current(Consistency consistency, long maxLagMillis) {
         return node.shards() == null ? Task.now(this::now) : confirm(consistency, maxLagMillis);
@@ -153,7 +156,10 @@ public final class AccessGuard {
         return threads;
     }
 
-    /** Records in the {@link ReadLog} that the caller reads a key. Call it after the check of the right, and before the answer. */
+    /**
+     * Records in the {@link ReadLog} that the caller reads a key. Call it after the check of the right, and before the
+     * answer.
+     */
     public void logRead(String how, TableName table, byte[] key) {
         authenticator.reads().record(facts, caller(), how, table, key, KeyRange.all(), deferredReads);
     }

@@ -32,8 +32,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Authenticates callers by the credentials in the request: an API token, a session token or one of {@link SingleSignOn}
- * ({@code Authorization: Bearer}), or a name and password ({@code Authorization: Basic}). Removing a principal or revoking a token takes
- * effect with the next request.
+ * ({@code Authorization: Bearer}), or a name and password ({@code Authorization: Basic}). Removing a principal or
+ * revoking a token takes effect with the next request.
  *
  * <p>Lockouts slow down password guessing. Failed attempts first lock out the principal at the address they came from,
  * then that address for all principals, and finally the principal everywhere. Each lockout is twice as long as the one

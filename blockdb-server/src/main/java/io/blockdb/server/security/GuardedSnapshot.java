@@ -197,8 +197,9 @@ record GuardedSnapshot(StoreSnapshot moment, Caller caller, AccessGuard guard) i
     }
 
     /**
-     * A reader gets the entries of its tables. An auditor gets all others too, without their values. The reason of an erasure is
-     * a value of {@code _erasures}, so it needs the right to read that table. Changes of rights and rules are such values too.
+     * A reader gets the entries of its tables. An auditor gets all others too, without their values. The reason of an
+     * erasure is a value of {@code _erasures}, so it needs the right to read that table. Changes of rights and rules
+     * are such values too.
      */
     @Override
     public ActivityResult activity(ActivityRequest request, Predicate<String> named) throws IOException {

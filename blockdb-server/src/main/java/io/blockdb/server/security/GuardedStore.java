@@ -45,8 +45,8 @@ import org.slf4j.LoggerFactory;
  * A store as one caller may use it. It is the only way from a face to entries.
  *
  * <p>A read is checked after its moment is fixed. A write carries the entries that give the caller its rights as
- * conditions, so the ledger refuses it if it comes after a revocation. The caller is the author of all that it writes. It
- * may name an end user beside itself, who gives it no right.
+ * conditions, so the ledger refuses it if it comes after a revocation. The caller is the author of all that it writes.
+ * It may name an end user beside itself, who gives it no right.
  *
  * <p>Threading: any thread.
  */
@@ -148,7 +148,9 @@ public final class GuardedStore implements HostedStore {
                 && conflict.condition().isOnRights();
     }
 
-    /** A writer who may not read must not learn that it has guessed a stored value, unless it has written that itself. */
+    /**
+     * A writer who may not read must not learn that it has guessed a stored value, unless it has written that itself.
+     */
     private WriteResult ownRepetition(WriteBatch batch, WriteResult existing) throws IOException {
         if (!store.knowsRequest(batch)) {
             throw exists();
@@ -187,7 +189,8 @@ public final class GuardedStore implements HostedStore {
     }
 
     /**
-     * Compares puts with what their keys have now. A writer who may not read gets a comparison only for its own entries.
+     * Compares puts with what their keys have now. A writer who may not read gets a comparison only for its own
+     * entries.
      *
      * @param puts of one table
      * @param lengths as in {@link ReadPoint#announcing}. One value is read at a time
@@ -252,8 +255,8 @@ public final class GuardedStore implements HostedStore {
     }
 
     /**
-     * As {@link #begin}, for a transaction that outlives this request. A caller who may write nothing gets one that only
-     * reads, because any other may leave an entry.
+     * As {@link #begin}, for a transaction that outlives this request. A caller who may write nothing gets one that
+     * only reads, because any other may leave an entry.
      */
     public CompletableFuture<GuardedTx> beginGuarded(Tx.Options options) {
         // This member may not know yet that the caller has become a writer.

@@ -18,8 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Records in the security log who reads the tables of {@code auth.audit_reads}. A line never has a value or a condition of a
- * search. It is written before the answer, and without it the read is refused.
+ * Records in the security log who reads the tables of {@code auth.audit_reads}. A line never has a value or a condition
+ * of a search. It is written before the answer, and without it the read is refused.
  *
  * <p>Threading: any thread.
  */
@@ -44,7 +44,10 @@ public final class ReadLog {
     public final class LineBatch {
         private @Nullable StoreException refusal;
 
-        /** Writes the lines, unless that has been tried. Returns null if they are written, or else why the reads are refused. */
+        /**
+         * Writes the lines, unless that has been tried. Returns null if they are written, or else why the reads are
+         * refused.
+         */
         public @Nullable StoreException flush() {
             synchronized (ReadLog.this) {
                 if (open == this) {

@@ -4,10 +4,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The security log of refused requests, logins, and changes to principals, rights, retention and holds. It is written by a logger of
- * its own, {@code io.blockdb.audit}, which can have a separate file. The only client input in it is the path, and the names of tables and holds. Headers,
- * queries and names that do not belong to a principal are left out, because they may contain secrets: people type
- * passwords into the name field.
+ * The security log of refused requests, logins, and changes to principals, rights, retention and holds. It is written
+ * by a logger of its own, {@code io.blockdb.audit}, which can have a separate file. The only client input in it is the
+ * path, and the names of tables and holds. Headers, queries and names that do not belong to a principal are left out,
+ * because they may contain secrets: people type passwords into the name field.
  *
  * <p>Threading: any thread.
  */

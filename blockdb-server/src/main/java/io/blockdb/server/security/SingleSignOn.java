@@ -25,8 +25,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the principal for an access token of the company's provider. The provider says who calls, and in which groups. No request waits for
- * it: a duty fetches its keys, and they stay valid while it is down.
+ * Finds the principal for an access token of the company's provider. The provider says who calls, and in which groups.
+ * No request waits for it: a duty fetches its keys, and they stay valid while it is down.
  *
  * <p>Threading: any thread.
  */

@@ -23,8 +23,8 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The reads and writes of a client's transaction. What the transaction will keep is counted first: against the limits of
- * one batch, and against the memory of the server. So a step that is refused leaves nothing behind.
+ * The reads and writes of a client's transaction. What the transaction will keep is counted first: against the limits
+ * of one batch, and against the memory of the server. So a step that is refused leaves nothing behind.
  *
  * <p>Threading: only the request that has entered the transaction.
  */

@@ -329,8 +329,8 @@ public final class OpenTransactions implements AutoCloseable {
     }
 
     /**
-     * Aborts a transaction now, or when the request in progress is over. Returns false if that request is a commit, which
-     * may still succeed.
+     * Aborts a transaction now, or when the request in progress is over. Returns false if that request is a commit,
+     * which may still succeed.
      */
     private boolean tryAbort(OpenTransaction held, String reason) {
         if (held.requestAbort(reason)) {

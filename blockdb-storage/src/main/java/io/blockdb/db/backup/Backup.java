@@ -46,20 +46,21 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Copies an open database, which others may write to meanwhile, into another directory: the ledger, the index, the
- * newest checkpoint, the time stamps, and on request the private keys. The writer may be another process. The copy ends with a whole
- * block; later blocks are not part of it.
+ * newest checkpoint, the time stamps, and on request the private keys. The writer may be another process. The copy ends
+ * with a whole block; later blocks are not part of it.
  *
  * <ol>
- * <li>Pin the current SSTables ({@link PinnedIndex}). Then sign a checkpoint; the copy ends with the newest block that
- *   it covers. If none can be signed, the copy ends with the newest block. The pinned index never goes beyond the end.
- * <li>Copy the ledger ({@link LedgerCopy}), then the SSTables and a manifest for them, then the checkpoint.
- * <li>Write {@code BACKUP} ({@link BackupFormat}). This completes the backup. Until then the directory is still the
- *   previous backup, or an unfinished one.
+ *   <li>Pin the current SSTables ({@link PinnedIndex}). Then sign a checkpoint; the copy ends with the newest block
+ *       that it covers. If none can be signed, the copy ends with the newest block. The pinned index never goes beyond
+ *       the end.
+ *   <li>Copy the ledger ({@link LedgerCopy}), then the SSTables and a manifest for them, then the checkpoint.
+ *   <li>Write {@code BACKUP} ({@link BackupFormat}). This completes the backup. Until then the directory is still the
+ *       previous backup, or an unfinished one.
  * </ol>
  *
  * <p>Crashes: the next run continues an interrupted one. The files of an earlier backup are read again, and replaced
- * only by verified ones. A longer file replaces the last segment, and index files that are no longer needed are
- * deleted at the end.
+ * only by verified ones. A longer file replaces the last segment, and index files that are no longer needed are deleted
+ * at the end.
  *
  * <p>Threading: one thread; values may be erased meanwhile.
  */

@@ -53,7 +53,9 @@ public final class BucketAudit implements BucketScanner.Sink {
     /** The point up to which blocks are proved. Null while {@link #lastProved} looks for it. */
     private @Nullable Point goal;
 
-    /** What {@link #lastProved} has found so far: for the ends of retired keys, the newest point that must lead to them. */
+    /**
+     * What {@link #lastProved} has found so far: for the ends of retired keys, the newest point that must lead to them.
+     */
     private final Map<List<Optional<KeyEnd>>, Point> candidates = new HashMap<>();
 
     /** As in {@link SignatureAudit}. */

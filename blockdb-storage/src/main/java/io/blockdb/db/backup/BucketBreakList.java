@@ -6,8 +6,8 @@ import java.time.Duration;
 import java.time.InstantSource;
 
 /**
- * Keeps the breaks in a note of the continuous backup, because the blocks of a restore point lack those that were still waiting.
- * The note only grows, and so serves every restore point.
+ * Keeps the breaks in a note of the continuous backup, because the blocks of a restore point lack those that were still
+ * waiting. The note only grows, and so serves every restore point.
  *
  * <p>Threading: one thread at a time.
  */

@@ -22,8 +22,9 @@ import javax.crypto.spec.SecretKeySpec;
 /**
  * Encrypts each object, and each part of a pack, with AES-256-GCM. docs/internals/formats.md describes the bytes.
  *
- * <p>A key that is missing or wrong is a {@link BackupRefusedException}. It must never be a {@link CorruptionException},
- * because a writer replaces damaged objects. Only a salvage asks for that, with {@link #skipUnopened}.
+ * <p>A key that is missing or wrong is a {@link BackupRefusedException}. It must never be a
+ * {@link CorruptionException}, because a writer replaces damaged objects. Only a salvage asks for that, with
+ * {@link #skipUnopened}.
  *
  * <p>Threading: any thread.
  */
@@ -36,8 +37,8 @@ final class BucketCipher {
     private static final int LENGTH_MIN = HEAD_LENGTH + TAG_LENGTH + Integer.BYTES;
 
     /**
-     * The plain bytes under one tag. The JVM uses the processor's AES instructions only after some thousand calls, and is 30
-     * times slower until then. With one call for each object, a restore never gets there.
+     * The plain bytes under one tag. The JVM uses the processor's AES instructions only after some thousand calls, and
+     * is 30 times slower until then. With one call for each object, a restore never gets there.
      */
     private static final int SEGMENT_LENGTH = 4096;
 
@@ -149,8 +150,8 @@ final class BucketCipher {
     }
 
     /**
-     * Fills one of the two arrays from the other. Each object has a key of its own, so the nonce is the segment's number. Only
-     * the last segment is not full, so an object cannot be cut after a tag.
+     * Fills one of the two arrays from the other. Each object has a key of its own, so the nonce is the segment's
+     * number. Only the last segment is not full, so an object cannot be cut after a tag.
      */
     private static void convert(int mode, byte[] key, String name, long part, byte[] plain, byte[] object)
             throws GeneralSecurityException {

@@ -33,15 +33,15 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds where some ledgers and their continuous backup part, and reads what each side has from there on. It writes nothing. The work
- * grows with the difference, and not with the common blocks.
+ * Finds where some ledgers and their continuous backup part, and reads what each side has from there on. It writes
+ * nothing. The work grows with the difference, and not with the common blocks.
  *
  * <p>Threading: one thread, for one comparison.
  */
 public final class BucketComparison {
     /**
-     * A server waits for the result before it starts. So each side is read only this far, unless the rest could still turn a
-     * harmless fork into one that lacks a protection.
+     * A server waits for the result before it starts. So each side is read only this far, unless the rest could still
+     * turn a harmless fork into one that lacks a protection.
      */
     private static final long COUNTED_BYTES = 256L << 20;
 

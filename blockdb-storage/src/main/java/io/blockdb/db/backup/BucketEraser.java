@@ -22,9 +22,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Removes erased values from the bucket, one object at a time: first from the packs, and then from the steps. It deletes
- * an object that it cannot read, because the value may be in it. A repair then writes the other values again.
- * A pack in an archive class waits until it can be read, and the other objects do not wait for it.
+ * Removes erased values from the bucket, one object at a time: first from the packs, and then from the steps. It
+ * deletes an object that it cannot read, because the value may be in it. A repair then writes the other values again. A
+ * pack in an archive class waits until it can be read, and the other objects do not wait for it.
  *
  * <p>Threading: the thread that writes the packs, so that no pack is written between reading and erasing a value.
  */

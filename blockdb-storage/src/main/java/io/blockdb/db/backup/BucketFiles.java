@@ -18,8 +18,8 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Reads all that a continuous backup has beside its ledgers: time stamps, notes and its mark. A check and a restore both
- * come here, so they cannot differ.
+ * Reads all that a continuous backup has beside its ledgers: time stamps, notes and its mark. A check and a restore
+ * both come here, so they cannot differ.
  *
  * <p>Threading: one thread.
  */

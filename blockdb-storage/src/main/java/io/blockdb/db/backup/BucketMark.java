@@ -9,8 +9,8 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The object that marks a continuous backup, and says whether it is encrypted. Nothing locks or signs it, so it never stops
- * a restore.
+ * The object that marks a continuous backup, and says whether it is encrypted. Nothing locks or signs it, so it never
+ * stops a restore.
  *
  * <p>Threading: any thread.
  */

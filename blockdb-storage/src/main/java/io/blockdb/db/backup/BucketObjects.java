@@ -36,8 +36,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The objects of a continuous backup, by their names. docs/internals/formats.md describes them.
  *
- * <p>An object that may have to be written again has a <i>generation</i> at the end of its name. The highest one counts.
- * The rest of the name is its <i>stem</i>.
+ * <p>An object that may have to be written again has a <i>generation</i> at the end of its name. The highest one
+ * counts. The rest of the name is its <i>stem</i>.
  *
  * <p>Listings leave out what other programs have put between the objects, so it is neither read nor deleted.
  *
@@ -337,7 +337,10 @@ public final class BucketObjects {
         }
     }
 
-    /** Lists the versions of a missing or corrupt object. If the bucket rejects that, the damage is thrown with the reason. */
+    /**
+     * Lists the versions of a missing or corrupt object. If the bucket rejects that, the damage is thrown with the
+     * reason.
+     */
     private List<Version> versionsToReplace(String name, CorruptionException damage) throws IOException {
         try {
             return versions(name, "", 1);
@@ -386,7 +389,10 @@ public final class BucketObjects {
         return range;
     }
 
-    /** From now on an object counts as damaged if the bucket lists it, but fails to deliver it. A missing right is no damage. */
+    /**
+     * From now on an object counts as damaged if the bucket lists it, but fails to deliver it. A missing right is no
+     * damage.
+     */
     public void skipUnreadable() {
         skipsUnreadable = true;
     }
@@ -417,7 +423,9 @@ public final class BucketObjects {
         throw new CorruptionException(name, offset, 0, "the object cannot be read: " + unreadable.get(place));
     }
 
-    /** As {@link #load}. If that fails, it reads the highest generation, because a writer may have replaced the object. */
+    /**
+     * As {@link #load}. If that fails, it reads the highest generation, because a writer may have replaced the object.
+     */
     <T> T loadOrNewer(String known, Loader<T> loader) throws IOException {
         String name = known;
         while (true) {
@@ -472,7 +480,9 @@ public final class BucketObjects {
         return load(pointName(number), limit, (name, object) -> BucketFormat.point(name, object, number, limit));
     }
 
-    /** The number of the newest point that exists, also a hidden one; or -1. A reader would take that for the newest. */
+    /**
+     * The number of the newest point that exists, also a hidden one; or -1. A reader would take that for the newest.
+     */
     long lastPoint() throws IOException {
         List<String> first = storedNames(POINTS, "", 1);
         return first.isEmpty() ? -1 : reversed(number(first.get(0)));

@@ -122,7 +122,10 @@ final class BucketScrubber {
         return true;
     }
 
-    /** Reads the steps at once if the oldest one after the packs is missing, as after a lifecycle rule or a deleted folder. */
+    /**
+     * Reads the steps at once if the oldest one after the packs is missing, as after a lifecycle rule or a deleted
+     * folder.
+     */
     void probeOldestStep(Point newest) throws IOException {
         long oldest = packs.catalog().end();
         if (oldest < newest.steps() && objects.nextStep(oldest) != oldest) {

@@ -178,7 +178,9 @@ final class BucketStamps {
         listed = true;
     }
 
-    /** Writes a bundle if one is due, or deletes the stamps that bundles have. Returns whether there may be more to do. */
+    /**
+     * Writes a bundle if one is due, or deletes the stamps that bundles have. Returns whether there may be more to do.
+     */
     synchronized boolean bundle(Bucket directory) throws IOException {
         copy(directory);
         if (intact.size() < BUNDLE_STAMPS && replaceable.isEmpty()) {

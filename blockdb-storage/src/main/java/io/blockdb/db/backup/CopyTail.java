@@ -15,11 +15,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The blocks of a backup copy after the end that its description names. They have one of two causes. An update has broken
- * off, and the original has them too. Or somebody has used the copy as a database, and they exist nowhere else.
+ * The blocks of a backup copy after the end that its description names. They have one of two causes. An update has
+ * broken off, and the original has them too. Or somebody has used the copy as a database, and they exist nowhere else.
  *
- * <p>The directory {@code tree/} tells these apart. Every release creates it durably when it opens a database for writing,
- * and the backup of a single ledger never does.
+ * <p>The directory {@code tree/} tells these apart. Every release creates it durably when it opens a database for
+ * writing, and the backup of a single ledger never does.
  *
  * <p>Threading: one thread, which has locked the copy.
  */
@@ -41,7 +41,10 @@ public final class CopyTail {
         return fileSystem.exists(copy.tree()) ? end() : Ledger.GENESIS;
     }
 
-    /** The end of the copy's ledger. The record of a clean close knows it also behind damage, and a scan also after a crash. */
+    /**
+     * The end of the copy's ledger. The record of a clean close knows it also behind damage, and a scan also after a
+     * crash.
+     */
     public LedgerPoint end() throws IOException {
         LedgerPoint end = Ledger.GENESIS;
         try (Ledger ledger = Ledger.open(
@@ -63,7 +66,10 @@ public final class CopyTail {
         }
     }
 
-    /** Forgets that a writer has opened the copy. Otherwise the blocks of an interrupted update would count as its writes. */
+    /**
+     * Forgets that a writer has opened the copy. Otherwise the blocks of an interrupted update would count as its
+     * writes.
+     */
     void forgetWriter() throws IOException {
         if (fileSystem.exists(copy.tree())) {
             delete(copy.tree());

@@ -22,11 +22,11 @@ import java.util.stream.IntStream;
  * Writes a backup of all shards at one closed cut.
  *
  * <ol>
- * <li>Take a cut, and check that each shard continues what the directory has of it.
- * <li>Extend the copy of each shard to the cut ({@link ShardCopy}).
- * <li>A value that was erased after the cut is missing, and the copy lacks the entry that explains why. Then repeat step 2 with
- *   a new cut.
- * <li>Replace {@code CUT} ({@link BackupFormat}). This completes the backup for all shards at once.
+ *   <li>Take a cut, and check that each shard continues what the directory has of it.
+ *   <li>Extend the copy of each shard to the cut ({@link ShardCopy}).
+ *   <li>A value that was erased after the cut is missing, and the copy lacks the entry that explains why. Then repeat
+ *       step 2 with a new cut.
+ *   <li>Replace {@code CUT} ({@link BackupFormat}). This completes the backup for all shards at once.
  * </ol>
  *
  * <p>Crashes: the copies only grow, and a restore ignores what follows the cut in {@code CUT}. The next run uses it.

@@ -54,7 +54,10 @@ record Inventory(SortedMap<String, Long> items) {
         return Integer.toUnsignedLong(BucketFormat.crc(stamp, stamp.length));
     }
 
-    /** Whether a stamp has its checksum. An older release has listed none, so only the form of its stamps can be checked. */
+    /**
+     * Whether a stamp has its checksum. An older release has listed none, so only the form of its stamps can be
+     * checked.
+     */
     boolean accepts(String name, byte[] stamp) {
         Long listed = items.get(name);
         return listed == null ? isWellFormed(name, stamp) : listed == checksum(stamp);

@@ -4,8 +4,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The writer that the note of a lease names. Releases up to 0.5.0 write only the name. They take any longer text for the name of
- * another server, and so respect it.
+ * The writer that the note of a lease names. Releases up to 0.5.0 write only the name. They take any longer text for
+ * the name of another server, and so respect it.
  *
  * @param name of the server or cluster; empty once the lease is released
  * @param token of its process; empty in the note of an older release or a mixed cluster

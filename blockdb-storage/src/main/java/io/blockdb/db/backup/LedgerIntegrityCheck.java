@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads a whole ledger and checks it: the chain, the roots of the entries, the digests of all values, and whether an
- * entry of {@code _erasures} explains each missing value. Uses constant memory, apart from a few bits for each erasure. Also finds the
- * root of the tree at one size, and the keys that the ledger names.
+ * entry of {@code _erasures} explains each missing value. Uses constant memory, apart from a few bits for each erasure.
+ * Also finds the root of the tree at one size, and the keys that the ledger names.
  *
  * <p>Threading: one thread.
  */

@@ -9,8 +9,9 @@ import java.util.List;
 import java.util.stream.LongStream;
 
 /**
- * Decides which packs the writer lists. A small backup is always listed whole. Of a large one, each listing has the interim
- * packs and the newest final ones, and each round adds a slice of the others. The slices cover all packs within a day.
+ * Decides which packs the writer lists. A small backup is always listed whole. Of a large one, each listing has the
+ * interim packs and the newest final ones, and each round adds a slice of the others. The slices cover all packs within
+ * a day.
  *
  * <p>What a round has added stays in all listings until the replaced values in it are deleted.
  *
@@ -20,7 +21,9 @@ final class ListingSchedule {
     /** The slices cover all packs in this time. It leaves an hour of the day for the work on what they show. */
     private static final Duration PERIOD = Duration.ofHours(23);
 
-    /** For so long after a change of the writer, each round lists all. The former one may upload an erased value late. */
+    /**
+     * For so long after a change of the writer, each round lists all. The former one may upload an erased value late.
+     */
     private static final Duration AFTER_NEW_WRITER = Duration.ofDays(1);
 
     /** The newest final packs that every listing has are this part of {@link BucketPolicy#listedPacks}. */

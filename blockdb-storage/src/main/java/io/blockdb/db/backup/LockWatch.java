@@ -21,8 +21,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks the bucket when the locks of the objects end that a restore needs. It trusts no schedule: whatever has kept a lock
- * from being renewed, it extends one that is about to end, and reports one that has.
+ * Asks the bucket when the locks of the objects end that a restore needs. It trusts no schedule: whatever has kept a
+ * lock from being renewed, it extends one that is about to end, and reports one that has.
  *
  * <p>Threading: one thread, but any may call {@link #earliest}.
  */
@@ -41,7 +41,10 @@ final class LockWatch {
     private final BucketPolicy policy;
     private final Countdown pause;
 
-    /** What the bucket has stated; the epoch for no lock. No lock gets shorter, so only those that end soon are read again. */
+    /**
+     * What the bucket has stated; the epoch for no lock. No lock gets shorter, so only those that end soon are read
+     * again.
+     */
     private final Map<String, Instant> ends = new HashMap<>();
 
     private final Queue<String> due = new ArrayDeque<>();

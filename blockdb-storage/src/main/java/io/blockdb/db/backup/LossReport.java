@@ -22,8 +22,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the file {@link RestoreResult#LOST}, one JSON object a line. docs/reference/backup-reference.md describes them. Without a line there
- * is no file.
+ * Writes the file {@link RestoreResult#LOST}, one JSON object a line. docs/reference/backup-reference.md describes
+ * them. Without a line there is no file.
  *
  * <p>Threading: one thread.
  */
@@ -64,7 +64,9 @@ public final class LossReport implements Closeable {
         }
     }
 
-    /** Names an entry that was read but not proved. An erasable value stays out, because no erasure reaches this file. */
+    /**
+     * Names an entry that was read but not proved. An erasable value stays out, because no erasure reaches this file.
+     */
     public void entry(int shard, LedgerBlock block, int index) throws IOException {
         EntryLeaf leaf = block.leaf(index);
         StoredValue value = leaf.kind() == EntryLeaf.KIND_PUT

@@ -11,7 +11,8 @@ import java.util.Objects;
 
 /**
  * Says how old objects are. The time of their blocks tells that without a request. But after a clock was ahead, all new
- * blocks have a time in the future. Then the time of the upload counts, or in a directory the first time that it was asked for.
+ * blocks have a time in the future. Then the time of the upload counts, or in a directory the first time that it was
+ * asked for.
  *
  * <p>Threading: one thread.
  */

@@ -21,8 +21,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The packs of a backup, as listings have shown them. Their names say all that a reader must know, so no other object lists them.
- * A pack is known while either of its two objects exists.
+ * The packs of a backup, as listings have shown them. Their names say all that a reader must know, so no other object
+ * lists them. A pack is known while either of its two objects exists.
  *
  * <p>Threading: one thread.
  */

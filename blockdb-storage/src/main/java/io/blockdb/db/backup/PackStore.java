@@ -285,7 +285,10 @@ final class PackStore {
         }
     }
 
-    /** Whether no damage is known, and some packs were just compared with the ledgers. Only then may they replace objects. */
+    /**
+     * Whether no damage is known, and some packs were just compared with the ledgers. Only then may they replace
+     * objects.
+     */
     boolean canReplace(List<PackRange> packs) throws IOException {
         for (PackRange range : packs) {
             Countdown recent = checked.get(range);

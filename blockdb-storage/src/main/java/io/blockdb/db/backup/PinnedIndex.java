@@ -76,7 +76,9 @@ final class PinnedIndex implements Closeable {
         return tables.version();
     }
 
-    /** Gives a file the content of one SSTable, and says how. A link never replaces a file that has bytes of its own. */
+    /**
+     * Gives a file the content of one SSTable, and says how. A link never replaces a file that has bytes of its own.
+     */
     CopyMode copy(long fileNumber, Path to, boolean mayLink) throws IOException {
         Path from = SstableFormat.path(root, fileNumber);
         boolean link = mayLink && (!fileSystem.exists(to) || fileSystem.isSameFile(from, to));

@@ -28,8 +28,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One ledger in a backup of all shards: a data directory without an index. It is copied block by block, because the replicas
- * of a shard have the same blocks in different files. It is open only during a call, so that many shards take little memory.
+ * One ledger in a backup of all shards: a data directory without an index. It is copied block by block, because the
+ * replicas of a shard have the same blocks in different files. It is open only during a call, so that many shards take
+ * little memory.
  *
  * <p>Threading: one thread.
  */
@@ -110,7 +111,9 @@ public final class ShardCopy {
         }
     }
 
-    /** Reads what the earlier backup has. The replicas have other files, so a damaged one cannot be mended from them. */
+    /**
+     * Reads what the earlier backup has. The replicas have other files, so a damaged one cannot be mended from them.
+     */
     private void checkEarlier(Ledger ledger) throws IOException {
         if (!checked.isGenesis()) {
             new LedgerIntegrityCheck(0).run(ledger, checked.blocks(), bytes -> {});

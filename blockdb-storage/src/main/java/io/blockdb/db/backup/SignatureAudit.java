@@ -19,13 +19,15 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the checkpoints of one ledger in a backup with trusted keys. While the blocks pass, it notes where each key was
- * added, and the roots at which a key list ends keys. So the ledger itself replaces a proof of consistency.
+ * Checks the checkpoints of one ledger in a backup with trusted keys. While the blocks pass, it notes where each key
+ * was added, and the roots at which a key list ends keys. So the ledger itself replaces a proof of consistency.
  *
  * <p>Threading: one thread.
  */
 public final class SignatureAudit {
-    /** For a checkpoint that is known to lead to the end of its keys. A restore relies on none of its extension lines. */
+    /**
+     * For a checkpoint that is known to lead to the end of its keys. A restore relies on none of its extension lines.
+     */
     private static final RetiredKeyPolicy PROVED = new RetiredKeyPolicy() {
         @Override
         public boolean leadsTo(Checkpoint checkpoint, KeyEnd end) {
@@ -40,7 +42,9 @@ public final class SignatureAudit {
     private final Map<Long, Hash> roots = new HashMap<>();
     private final Map<VerifierKey, Long> addedAt = new LinkedHashMap<>();
 
-    /** The checkpoints that lead to the end of their keys. Roots are not handed on, because a second read may differ. */
+    /**
+     * The checkpoints that lead to the end of their keys. Roots are not handed on, because a second read may differ.
+     */
     private final Set<Checkpoint> proved;
 
     /** @param trusted the verifiers of any ledgers */
@@ -118,8 +122,8 @@ public final class SignatureAudit {
     }
 
     /**
-     * Names the keys of the ledger that have signed a checkpoint and are not trusted, and says what to do. Empty if there
-     * are none.
+     * Names the keys of the ledger that have signed a checkpoint and are not trusted, and says what to do. Empty if
+     * there are none.
      */
     public String rotation(Checkpoint checkpoint, CheckpointVerifier verifier) {
         String added = addedAt.entrySet().stream()

@@ -18,8 +18,8 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 
 /**
- * Copies the time stamps that a server keeps for ever, because nobody can make them again. They have the same names in a
- * data directory and in every backup. It finds damage; an audit finds forgery.
+ * Copies the time stamps that a server keeps for ever, because nobody can make them again. They have the same names in
+ * a data directory and in every backup. It finds damage; an audit finds forgery.
  */
 public final class TimeStampCopier {
 
@@ -30,7 +30,8 @@ public final class TimeStampCopier {
     private TimeStampCopier() {}
 
     /**
-     * Copies the stamps of the first blocks of a ledger from a data directory into a copy, and checks those that are there.
+     * Copies the stamps of the first blocks of a ledger from a data directory into a copy, and checks those that are
+     * there.
      *
      * @throws BackupRefusedException if one is damaged, and the data directory is not known to have it intact
      */

@@ -40,7 +40,10 @@ final class WriterLease {
     private static final Duration EXPIRY = Duration.ofSeconds(30);
     private static final Duration SLOW_RENEWAL = Duration.ofMinutes(1);
 
-    /** Also applies to a holder with another name, so that a restarting server gets its lease back before a restored copy. */
+    /**
+     * Also applies to a holder with another name, so that a restarting server gets its lease back before a restored
+     * copy.
+     */
     private static final Duration SLOW_EXPIRY = Duration.ofMinutes(3);
 
     private static final int RENEWALS_OF_A_CLONE = 2;
@@ -161,7 +164,9 @@ final class WriterLease {
         return LeaseHolder.parse(note.text()).name().equals(host.name());
     }
 
-    /** Releases up to 0.5.0 also take a corrupt object for a released one, and a writer without a token follows them. */
+    /**
+     * Releases up to 0.5.0 also take a corrupt object for a released one, and a writer without a token follows them.
+     */
     private boolean isReleased(BucketNote note) {
         return note.text().isEmpty() && (note.damaged() == null || host.token().isEmpty());
     }
@@ -215,7 +220,10 @@ final class WriterLease {
         }
     }
 
-    /** Renews the lease if this writer holds it. If the object is missing it writes none, because the bucket may be empty. */
+    /**
+     * Renews the lease if this writer holds it. If the object is missing it writes none, because the bucket may be
+     * empty.
+     */
     synchronized void keep() throws IOException {
         if (role == Role.HOLDER && (isDue() || !writtenToken.equals(host.token()))) {
             Instant requestedAt = monotonicClock.instant();

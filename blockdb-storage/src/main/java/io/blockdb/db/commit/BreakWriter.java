@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes the waiting breaks in a block of their own, just before the next write. A write at the start would fork the ledger
- * of a restored server from those of surviving members.
+ * Writes the waiting breaks in a block of their own, just before the next write. A write at the start would fork the
+ * ledger of a restored server from those of surviving members.
  *
  * <p>Threading: {@link #writeBefore} only by the thread that leads the {@link CommitPipeline}.
  */
@@ -81,7 +81,10 @@ final class BreakWriter {
                 || mayComeFromReader(batch));
     }
 
-    /** A reader can cause a root, totals, the end of a transaction without writes, and its own first login, each with its level. */
+    /**
+     * A reader can cause a root, totals, the end of a transaction without writes, and its own first login, each with
+     * its level.
+     */
     private static boolean mayComeFromReader(Batch batch) {
         return last(batch) instanceof Operation.SetIdentity
                 || batch.operations().stream()

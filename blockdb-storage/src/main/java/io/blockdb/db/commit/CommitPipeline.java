@@ -171,7 +171,10 @@ final class CommitPipeline {
             return first instanceof Operation.Put || first instanceof Operation.Delete;
         }
 
-        /** Whether the throttle may delay it. Locks in other shards wait for a step, so its transaction has waited in {@link #admit}. */
+        /**
+         * Whether the throttle may delay it. Locks in other shards wait for a step, so its transaction has waited in
+         * {@link #admit}.
+         */
         boolean isThrottled() {
             List<Operation> operations = batch.operations();
             return hasClientData() && !(operations.get(operations.size() - 1) instanceof Operation.Step);
@@ -263,8 +266,8 @@ final class CommitPipeline {
     /**
      * Commits a batch without waiting for the answer. Blocks only while the queue is full.
      *
-     * @param verified whether its author must be allowed to see the entry before it, which shows where it begins. Then it
-     *     follows no batch of another author in its block
+     * @param verified whether its author must be allowed to see the entry before it, which shows where it begins. Then
+     *     it follows no batch of another author in its block
      * @param answers runs the taker. A {@link FollowUpExecutor} may also lend the calling thread for the commit
      */
     void commitAsync(Batch batch, boolean verified, Executor answers, CommitCallback taker) {
@@ -289,7 +292,10 @@ final class CommitPipeline {
         }
     }
 
-    /** As {@link #commitAsync}, but the batch waits a while for another one, with which it shares its block and its sync. */
+    /**
+     * As {@link #commitAsync}, but the batch waits a while for another one, with which it shares its block and its
+     * sync.
+     */
     void commitWithNext(Batch batch, Duration patience, CommitCallback taker) {
         PendingBatch waiting = new PendingBatch(batch, null, taker, Runnable::run, timings);
         join(waiting);

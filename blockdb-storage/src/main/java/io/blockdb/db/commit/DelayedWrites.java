@@ -12,8 +12,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * The writes that wait for the {@link WriteThrottle}, in the order of their arrival. One thread waits for all of them, so
- * an asynchronous write does not block its caller. That thread exists only while writes are delayed.
+ * The writes that wait for the {@link WriteThrottle}, in the order of their arrival. One thread waits for all of them,
+ * so an asynchronous write does not block its caller. That thread exists only while writes are delayed.
  *
  * <p>Threading: any thread.
  */

@@ -33,7 +33,9 @@ public final class KeyMap<V> {
         return value == null ? keys.remove(key) : keys.put(key, value);
     }
 
-    /** The first key that is greater than {@code key}, with its value, or null. An empty key is less than all others. */
+    /**
+     * The first key that is greater than {@code key}, with its value, or null. An empty key is less than all others.
+     */
     public Map.@Nullable Entry<byte[], V> after(TableName table, byte[] key) {
         NavigableMap<byte[], V> keys = tables.get(table);
         return keys == null ? null : keys.higherEntry(key);

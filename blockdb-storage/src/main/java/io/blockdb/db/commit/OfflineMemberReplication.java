@@ -11,9 +11,9 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The replication of a member's database that is opened without its cluster, or of a shard in a backup copy. It refuses every
- * write, because the cluster would put another block at the same height. The database can still be read, signed, backed up and
- * repaired.
+ * The replication of a member's database that is opened without its cluster, or of a shard in a backup copy. It refuses
+ * every write, because the cluster would put another block at the same height. The database can still be read, signed,
+ * backed up and repaired.
  */
 public final class OfflineMemberReplication implements Replication {
     private final String refusal;

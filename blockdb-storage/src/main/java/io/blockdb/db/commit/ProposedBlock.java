@@ -31,7 +31,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns a proposal into the next block: decides its batches, and encodes the entries of the accepted ones. Writes nothing.
+ * Turns a proposal into the next block: decides its batches, and encodes the entries of the accepted ones. Writes
+ * nothing.
  *
  * <p>Threading: the committer only.
  */

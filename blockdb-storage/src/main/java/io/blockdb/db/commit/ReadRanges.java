@@ -7,7 +7,9 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 
-/** Joins the ranges that a transaction has read, so that a key counts once against its limit, however often it was read. */
+/**
+ * Joins the ranges that a transaction has read, so that a key counts once against its limit, however often it was read.
+ */
 public final class ReadRanges {
     private static final Comparator<Condition.RangeUnchanged> BY_BEGINNING = Comparator.comparing(
                     Condition.RangeUnchanged::table)
@@ -15,7 +17,10 @@ public final class ReadRanges {
 
     private ReadRanges() {}
 
-    /** The conditions on keys, and then ranges that do not overlap. A joined range must be unchanged since its first read. */
+    /**
+     * The conditions on keys, and then ranges that do not overlap. A joined range must be unchanged since its first
+     * read.
+     */
     public static List<Condition> joined(List<Condition> conditions) {
         List<Condition> joined = new ArrayList<>(conditions.size());
         List<Condition.RangeUnchanged> ranges = new ArrayList<>(0);

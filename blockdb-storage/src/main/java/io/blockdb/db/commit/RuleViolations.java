@@ -66,7 +66,9 @@ record RuleViolations(long entries, Map<Integer, String> messages) {
                         entries, messages.keySet().stream().sorted().toList());
     }
 
-    /** A refusal because of these violations gets the message of the first, and names all puts that have this message. */
+    /**
+     * A refusal because of these violations gets the message of the first, and names all puts that have this message.
+     */
     RefusedException explained(RefusedException refusal) {
         if (refusal.reason() != RefusedException.Reason.RULE_VIOLATED) {
             return refusal;

@@ -24,11 +24,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * What a call that creates a table may propose, given what the ledger says about that table.
  *
- * <p>A batch cannot have a condition on a table's properties. Its only guard is {@link Operation.CreateTable}, which has
- * the batch refused if the table was created meanwhile. So {@code erase_after} and a rule are proposed only together with
- * it. An existing table gets only a longer {@code keep}, which no alter can have shortened, and its first proofs.
+ * <p>A batch cannot have a condition on a table's properties. Its only guard is {@link Operation.CreateTable}, which
+ * has the batch refused if the table was created meanwhile. So {@code erase_after} and a rule are proposed only
+ * together with it. An existing table gets only a longer {@code keep}, which no alter can have shortened, and its first
+ * proofs.
  *
- * <p>A table that was only written to is not created yet, but an alter can have given it periods or a rule. It keeps these.
+ * <p>A table that was only written to is not created yet, but an alter can have given it periods or a rule. It keeps
+ * these.
  */
 public final class TableCreationPlan {
     private final Operation.CreateTable create;

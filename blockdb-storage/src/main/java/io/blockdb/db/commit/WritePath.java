@@ -41,8 +41,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The write path of an open database. Generates salts, checks values, prepares batches in the caller's thread, and hands them to the
- * commit pipeline.
+ * The write path of an open database. Generates salts, checks values, prepares batches in the caller's thread, and
+ * hands them to the commit pipeline.
  *
  * <p>Threading: all methods may be called from any thread.
  */
@@ -196,7 +196,9 @@ public final class WritePath {
         return new Batch(author, operations, List.of(salts), requestId, conditions);
     }
 
-    /** The level that all members must know before they get a batch with this first operation, even if they refuse it. */
+    /**
+     * The level that all members must know before they get a batch with this first operation, even if they refuse it.
+     */
     private static int levelToRead(Operation first) {
         if (first instanceof Operation.RaiseLevel raise) {
             return raise.level();
@@ -290,7 +292,9 @@ public final class WritePath {
         return replication.allKnow(level);
     }
 
-    /** As {@code Store.define}. Raises the level of the rules in the same batch, so that a refusal leaves it as it was. */
+    /**
+     * As {@code Store.define}. Raises the level of the rules in the same batch, so that a refusal leaves it as it was.
+     */
     public Commit define(List<Operation> asked, String author) throws IOException {
         List<Operation> definitions = needed(asked);
         int level = FeatureVersionTable.neededBy(definitions);

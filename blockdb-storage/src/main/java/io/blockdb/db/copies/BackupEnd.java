@@ -19,7 +19,10 @@ import org.jspecify.annotations.Nullable;
  * @param breaks those that its writers have known
  */
 public record BackupEnd(String url, List<Shard> shards, CopyList copies, BreakList breaks) {
-    /** A restored server that never writes to a backup cannot name it at an erasure. So the operator must hear this beforehand. */
+    /**
+     * A restored server that never writes to a backup cannot name it at an erasure. So the operator must hear this
+     * beforehand.
+     */
     public static final String WHEN_LEFT_BEHIND =
             "After a change of backup.url, the old backup gets no more erasures from this database. "
                     + FormerBackups.IF_UNUSED + "delete it once the new one works";
@@ -58,7 +61,10 @@ public record BackupEnd(String url, List<Shard> shards, CopyList copies, BreakLi
         return shards.stream().anyMatch(shard -> shard.ledger == null || Objects.equals(shard.ledger, ledger));
     }
 
-    /** Whether the backup has more blocks than the one ledger in a data directory had at its last close. That needs no open. */
+    /**
+     * Whether the backup has more blocks than the one ledger in a data directory had at its last close. That needs no
+     * open.
+     */
     public boolean isAfterLastClose(FileSystem files, Path directory) throws IOException {
         return shards.stream().mapToLong(Shard::blocks).sum()
                 > LedgerCopy.recorded(files, directory.resolve("ledger")).blocks();

@@ -6,15 +6,22 @@ import org.jspecify.annotations.Nullable;
 /** What a continuous backup asks of the program that writes it. */
 @FunctionalInterface
 public interface BackupHost {
-    /** Tells this database from its restored copies. All members of a cluster have the same name, and so has a clone. */
+    /**
+     * Tells this database from its restored copies. All members of a cluster have the same name, and so has a clone.
+     */
     String name() throws IOException;
 
-    /** Tells this process from every other one. If it is empty, the lease has the note and the timing of release 0.5.0. */
+    /**
+     * Tells this process from every other one. If it is empty, the lease has the note and the timing of release 0.5.0.
+     */
     default String token() {
         return "";
     }
 
-    /** Whether a lease with this name and a token, which may be empty, belongs to this cluster and can be continued at once. */
+    /**
+     * Whether a lease with this name and a token, which may be empty, belongs to this cluster and can be continued at
+     * once.
+     */
     default boolean inherits(String token) {
         return token.isEmpty();
     }
@@ -24,7 +31,9 @@ public interface BackupHost {
         return null;
     }
 
-    /** Keeps an observation for the next process, or deletes it if it is null. A failure only prolongs that one's wait. */
+    /**
+     * Keeps an observation for the next process, or deletes it if it is null. A failure only prolongs that one's wait.
+     */
     default void saveLeaseObservation(@Nullable LeaseObservation observation) {}
 
     /** Is called when another process has repeatedly renewed the lease under this name, and so must be running. */

@@ -16,7 +16,9 @@ public final class BackupInUseException extends IOException {
         this.untilExpiry = untilExpiry;
     }
 
-    /** How long it takes until the lease expires, unless it is renewed. Null if only an operator can allow a takeover. */
+    /**
+     * How long it takes until the lease expires, unless it is renewed. Null if only an operator can allow a takeover.
+     */
     public @Nullable Duration untilExpiry() {
         return untilExpiry;
     }

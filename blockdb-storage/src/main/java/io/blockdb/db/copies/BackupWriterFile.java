@@ -29,7 +29,8 @@ public record BackupWriterFile(FileSystem fileSystem, Path root) {
      * @param id random, so that a restored directory gets another one
      * @param url where the backup was last seen
      * @param keyId of the key that encrypted it
-     * @param refusal why release 0.5.0 has refused to start with that URL. Later ones use the file {@code BACKUP_CONFLICT}
+     * @param refusal why release 0.5.0 has refused to start with that URL. Later ones use the file
+     *     {@code BACKUP_CONFLICT}
      * @param encrypts whether this database has had a backup key, so that it must not go on without one
      * @param origin the location of the continuous backup of the database that was copied or restored, until a server
      *     here has seen one
@@ -120,7 +121,10 @@ public record BackupWriterFile(FileSystem fileSystem, Path root) {
                 bytes.length);
     }
 
-    /** Lets a snapshot backup or a restored directory expect the continuous backup and its encryption as this directory does. */
+    /**
+     * Lets a snapshot backup or a restored directory expect the continuous backup and its encryption as this directory
+     * does.
+     */
     void passOn(Path to) throws IOException {
         BackupWriterFile target = new BackupWriterFile(fileSystem, to);
         Content own = read();

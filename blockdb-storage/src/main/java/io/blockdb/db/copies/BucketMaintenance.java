@@ -31,15 +31,17 @@ public abstract class BucketMaintenance {
     public abstract void copyFiles(Bucket dataDirectory) throws IOException;
 
     /**
-     * Lists the uploads that are not yet packed, and returns whether none is missing. A missing one becomes {@link #damage},
-     * if this process writes the backup. Any thread may call it.
+     * Lists the uploads that are not yet packed, and returns whether none is missing. A missing one becomes
+     * {@link #damage}, if this process writes the backup. Any thread may call it.
      */
     public abstract boolean hasAllSteps() throws IOException;
 
     /** An object that is lost or damaged and not yet written again, or null. */
     public abstract @Nullable String damage();
 
-    /** The earliest end of a lock that a restore needs, as the bucket states it: the epoch for none, null if unknown. */
+    /**
+     * The earliest end of a lock that a restore needs, as the bucket states it: the epoch for none, null if unknown.
+     */
     public abstract @Nullable Instant lockedUntil();
 
     /** Names an object that a restore needs and that can be deleted although locks are asked for; or null. */

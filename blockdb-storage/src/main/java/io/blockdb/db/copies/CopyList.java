@@ -15,8 +15,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The backup copies of all members, also of former ones. Lists can be merged in any order, and more than once, with the same
- * result. So members and the continuous backup pass them on without a leader or a clock.
+ * The backup copies of all members, also of former ones. Lists can be merged in any order, and more than once, with the
+ * same result. So members and the continuous backup pass them on without a leader or a clock.
  *
  * @param copies one for each member and directory, sorted
  */
@@ -29,8 +29,8 @@ public record CopyList(List<Copy> copies) {
      * @param directory text, because the member may have another operating system
      * @param timeMicros no block of the copy is newer
      * @param height of the newest block; with shards, of shard 0
-     * @param changes how often its member has deleted it or written it again. Without this count, an older list would bring a
-     *     deleted copy back
+     * @param changes how often its member has deleted it or written it again. Without this count, an older list would
+     *     bring a deleted copy back
      */
     public record Copy(String member, String directory, long timeMicros, long height, long changes) {
         public boolean exists() {

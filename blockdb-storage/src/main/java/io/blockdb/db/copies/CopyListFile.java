@@ -21,8 +21,8 @@ import java.util.stream.Collectors;
 /**
  * Keeps a {@link CopyList} in a data directory, in step with the directory's own {@link KnownBackups}.
  *
- * <p>An operator may delete a line of that file with its copy. A replaced or restored member lacks such lines too. To tell the
- * two apart, this file marks each copy that it has seen there. The marks never leave the directory.
+ * <p>An operator may delete a line of that file with its copy. A replaced or restored member lacks such lines too. To
+ * tell the two apart, this file marks each copy that it has seen there. The marks never leave the directory.
  *
  * <p>Crashes: a line is durable before its mark, so no crash makes a copy look deleted.
  *
@@ -57,7 +57,10 @@ public record CopyListFile(FileSystem fileSystem, Path root) {
         return backups.stream().map(backup -> backup.directory().toString()).collect(Collectors.toSet());
     }
 
-    /** The stored copies, with the operator's deletions. A file that is missing as a whole was lost, and deletes nothing. */
+    /**
+     * The stored copies, with the operator's deletions. A file that is missing as a whole was lost, and deletes
+     * nothing.
+     */
     private List<Copy> afterDeletions(List<Line> lines, List<KnownBackup> own) throws IOException {
         boolean lost = !fileSystem.exists(root.resolve(KnownBackups.FILE_NAME));
         Set<String> listed = directories(own);

@@ -17,16 +17,19 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The continuous backups that a server has left behind. They get no more erasures, so an erasure names them. A line of the file has
- * the time at which the server began to use another one, in microseconds since the Unix epoch, a space, and the backup's
- * location.
+ * The continuous backups that a server has left behind. They get no more erasures, so an erasure names them. A line of
+ * the file has the time at which the server began to use another one, in microseconds since the Unix epoch, a space,
+ * and the backup's location.
  *
  * <p>Threading: any thread reads, and one at a time adds.
  *
  * @param root the data directory
  */
 public record FormerBackups(FileSystem fileSystem, Path root) {
-    /** Begins all advice to delete a backup. A server cannot know whether it is a copy whose original still writes there. */
+    /**
+     * Begins all advice to delete a backup. A server cannot know whether it is a copy whose original still writes
+     * there.
+     */
     static final String IF_UNUSED = "Another server may still use it, such as the original of a clone or a trial."
             + " Only if no other server does, ";
 
@@ -114,10 +117,11 @@ public record FormerBackups(FileSystem fileSystem, Path root) {
     }
 
     /**
-     * The warning for a backup that this server no longer writes. It advises deleting that backup only if it is certainly
-     * not the one in use.
+     * The warning for a backup that this server no longer writes. It advises deleting that backup only if it is
+     * certainly not the one in use.
      *
-     * @param present the location of the backup that is in use, which may lie inside the former one; empty if there is none
+     * @param present the location of the backup that is in use, which may lie inside the former one; empty if there is
+     *     none
      */
     public static String warning(String location, String present) {
         String forget = "empty each line with its URL in the data directory's files " + DataDirectory.BACKUPS_FORMER

@@ -33,8 +33,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads one ledger backwards for a page of activity. The blocks tell tables, authors and times. Only for an entry that passes
- * these filters does it ask the index for the values.
+ * Reads one ledger backwards for a page of activity. The blocks tell tables, authors and times. Only for an entry that
+ * passes these filters does it ask the index for the values.
  *
  * <p>Threading: one thread; used once.
  */

@@ -50,7 +50,10 @@ record AdminChange(ReadView view, TableName table, byte[] key, byte @Nullable []
             SystemTables.BREAKS);
     private static final Map<Character, String> UNITS = Map.of('y', "year", 'd', "day", 'h', "hour", 's', "second");
 
-    /** The system tables whose entries a ledger lists. Each shard has its own keys and breaks, and repeats the definitions of the first one. */
+    /**
+     * The system tables whose entries a ledger lists. Each shard has its own keys and breaks, and repeats the
+     * definitions of the first one.
+     */
     static Set<TableName> tablesOf(ReadView view) throws IOException {
         return place(view).shard() == 0 ? TABLES : Set.of(SystemTables.KEYS, SystemTables.BREAKS);
     }
@@ -63,7 +66,10 @@ record AdminChange(ReadView view, TableName table, byte[] key, byte @Nullable []
                 view.state().ledgerId());
     }
 
-    /** The change in words, without its author. Null if nobody has decided anything, as for a root, or if another entry tells it. */
+    /**
+     * The change in words, without its author. Null if nobody has decided anything, as for a root, or if another entry
+     * tells it.
+     */
     @Nullable
     String sentence() throws IOException {
         return switch (table.toString()) {

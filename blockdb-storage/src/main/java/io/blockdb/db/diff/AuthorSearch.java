@@ -9,8 +9,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How the authors of a query are understood. One text can mean an end user, a principal, or both. Every list of changes and of
- * activity resolves it here.
+ * How the authors of a query are understood. One text can mean an end user, a principal, or both. Every list of changes
+ * and of activity resolves it here.
  *
  * @param authors the texts that were asked for, and the same with ids in place of names, for {@link Author#matches}
  * @param meaning whom these find, in words; empty for everybody
@@ -22,7 +22,10 @@ public record AuthorSearch(List<String> authors, String meaning, List<String> wa
         List<Principal> read() throws IOException;
     }
 
-    /** @param named whether the caller may know the name of the principal with an id. The result depends on no other name */
+    /**
+     * @param named whether the caller may know the name of the principal with an id. The result depends on no other
+     *     name
+     */
     public static AuthorSearch resolve(List<String> asked, PrincipalList principals, Predicate<String> named)
             throws IOException {
         List<Principal> all = asked.isEmpty() ? List.of() : principals.read();

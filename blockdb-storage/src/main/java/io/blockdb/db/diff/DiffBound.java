@@ -9,7 +9,8 @@ import java.util.TreeMap;
  *
  * @param entries the first sequence that comes after it
  * @param time decides what has expired
- * @param late in place of {@code entries}, for the keys of transactions over shards that write after the cut of their commit
+ * @param late in place of {@code entries}, for the keys of transactions over shards that write after the cut of their
+ *     commit
  */
 public record DiffBound(long entries, long time, NavigableMap<byte[], Long> late) {
     /** Before the first entry. */

@@ -28,9 +28,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes a page of changes in one ledger. There are two ways to the changed keys: through the revisions of the range in the
- * index, and through the entries of the period in the ledger. Only the length of the second is known. So it goes the first way
- * for that long, and then takes the second. That costs at most twice as much as the shorter one.
+ * Computes a page of changes in one ledger. There are two ways to the changed keys: through the revisions of the range
+ * in the index, and through the entries of the period in the ledger. Only the length of the second is known. So it goes
+ * the first way for that long, and then takes the second. That costs at most twice as much as the shorter one.
  *
  * <p>The page lacks large values, which {@link LargeValues} adds.
  *

@@ -10,7 +10,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Adds the values that a {@link DiffExecution} has left out. So the pages of many shards can be merged in little memory. */
+/**
+ * Adds the values that a {@link DiffExecution} has left out. So the pages of many shards can be merged in little
+ * memory.
+ */
 public final class LargeValues {
     private static final int PAGE_BYTES_MIN = 512 << 10;
     private static final int BYTES_OF_RECORD = 512;
@@ -65,7 +68,9 @@ public final class LargeValues {
                 read.value());
     }
 
-    /** A page without large values ends after this many bytes. Each page may read the period again, so long ones pay. */
+    /**
+     * A page without large values ends after this many bytes. Each page may read the period again, so long ones pay.
+     */
     static long pageBytes(DiffQuery query) {
         return Math.max(PAGE_BYTES_MIN, (long) BYTES_OF_RECORD * query.limit());
     }

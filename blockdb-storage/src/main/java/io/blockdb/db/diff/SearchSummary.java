@@ -39,8 +39,8 @@ public final class SearchSummary {
     }
 
     /**
-     * Warns of a changed field that seems misspelt. In a part of the history a field may only be rare, so there it takes a
-     * similar name.
+     * Warns of a changed field that seems misspelt. In a part of the history a field may only be rare, so there it
+     * takes a similar name.
      *
      * @param sample the gaps of one page of a search for values with the field
      * @param whole whether that page has read the whole history

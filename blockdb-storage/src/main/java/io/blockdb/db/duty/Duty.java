@@ -103,7 +103,10 @@ public final class Duty {
         StepResult run() throws IOException;
     }
 
-    /** Counts the work that waits, or returns {@link #UNKNOWN}. Reports call it, so it must be quick and must not wait for a step. */
+    /**
+     * Counts the work that waits, or returns {@link #UNKNOWN}. Reports call it, so it must be quick and must not wait
+     * for a step.
+     */
     @FunctionalInterface
     public interface Backlog {
         long UNKNOWN = -1;

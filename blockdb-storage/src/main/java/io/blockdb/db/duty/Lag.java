@@ -8,15 +8,16 @@ import java.util.function.DoubleSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * Estimates how many seconds a duty that follows the ledger needs to catch up: its backlog, divided by its recent speed.
- * {@link #pressure} turns that into a source of the {@link WriteThrottle}.
+ * Estimates how many seconds a duty that follows the ledger needs to catch up: its backlog, divided by its recent
+ * speed. {@link #pressure} turns that into a source of the {@link WriteThrottle}.
  *
  * <p>Writers are not slowed for a backlog that they have not caused:
  *
  * <ul>
- * <li>Nothing counts while the duty is {@linkplain #BLOCKED blocked} or hangs.
- * <li>What has piled up by then is <i>excused</i>. So is the backlog at the open, and what must be done again because the position
- *     falls back. A quarter of the duty's later progress pays that off, so the duty catches up also under full load.
+ *   <li>Nothing counts while the duty is {@linkplain #BLOCKED blocked} or hangs.
+ *   <li>What has piled up by then is <i>excused</i>. So is the backlog at the open, and what must be done again because
+ *       the position falls back. A quarter of the duty's later progress pays that off, so the duty catches up also
+ *       under full load.
  * </ul>
  *
  * <p>It measures when it is asked, so it costs nothing while nobody writes.
@@ -24,7 +25,9 @@ import java.util.function.LongSupplier;
  * <p>Threading: any thread.
  */
 public final class Lag {
-    /** In place of a position: the duty has failed, waits for another machine, or builds something for the first time. */
+    /**
+     * In place of a position: the duty has failed, waits for another machine, or builds something for the first time.
+     */
     public static final long BLOCKED = -1;
 
     /** Work that shows no progress for this many seconds slows nobody. */
@@ -79,7 +82,9 @@ public final class Lag {
         this(head, position, () -> 0, duty);
     }
 
-    /** @param extraSeconds work that is due and that the position does not show. It counts while the backlog is short */
+    /**
+     * @param extraSeconds work that is due and that the position does not show. It counts while the backlog is short
+     */
     public Lag(LongSupplier head, Position position, DoubleSupplier extraSeconds, Duty duty) {
         this(head, () -> duty.isBlocked() ? BLOCKED : position.get(), extraSeconds, duty::wake, Duty.MACHINE);
     }
@@ -106,7 +111,10 @@ public final class Lag {
         return seconds;
     }
 
-    /** Takes a sample, and returns whether the whole backlog takes only seconds, so that a request may as well wait for it. */
+    /**
+     * Takes a sample, and returns whether the whole backlog takes only seconds, so that a request may as well wait for
+     * it.
+     */
     public synchronized boolean measureWhetherShort() {
         sample();
         return wasShortAtLastSample();

@@ -12,9 +12,9 @@ import java.util.function.DoubleSupplier;
 /**
  * Limits the rate of writes while background work is behind. It is a token bucket of bytes.
  *
- * <p>Each source reports a <i>pressure</i>, from 0 (it keeps up) to 1 (it is at its limit). At the highest pressure p, a
- * byte costs a time in proportion to p / (1 - p). That curve passes through every rate. So the pressure rises until the
- * writers are as fast as the background, and nobody has to know the speed of the disk.
+ * <p>Each source reports a <i>pressure</i>, from 0 (it keeps up) to 1 (it is at its limit). At the highest pressure p,
+ * a byte costs a time in proportion to p / (1 - p). That curve passes through every rate. So the pressure rises until
+ * the writers are as fast as the background, and nobody has to know the speed of the disk.
  *
  * <p>A write may overdraw the bucket, and the next one waits for that. So a single write never waits for its own size.
  *
@@ -59,7 +59,9 @@ public final class WriteThrottle {
         sources.put(name, pressure);
     }
 
-    /** Sets the pressure of a cluster's other members. It is no part of {@link #pressure}, which they ask for in turn. */
+    /**
+     * Sets the pressure of a cluster's other members. It is no part of {@link #pressure}, which they ask for in turn.
+     */
     public void setPeers(DoubleSupplier pressure) {
         peers = pressure;
     }

@@ -35,7 +35,10 @@ final class ClockJumpDetector {
         this.steadyNanos = clock.nanos();
     }
 
-    /** Whether a gap in the ledger's times has ended within the last day, or still lasts; unless this process saw that day pass. */
+    /**
+     * Whether a gap in the ledger's times has ended within the last day, or still lasts; unless this process saw that
+     * day pass.
+     */
     boolean isRecent(long now) throws IOException {
         long watched = TimeUnit.NANOSECONDS.toMicros(clock.nanos() - steadyNanos);
         if (Math.abs(now - steadyMicros - watched) > DAY) {

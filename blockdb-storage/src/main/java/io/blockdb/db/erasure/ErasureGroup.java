@@ -8,9 +8,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Batches of erasures that follow each other at once, and are carried out in one step. So each file of an index of fields
- * is rewritten once for all of them. Open the group before the first batch is committed, and keep it open no longer than
- * needed, because other erasures wait too.
+ * Batches of erasures that follow each other at once, and are carried out in one step. So each file of an index of
+ * fields is rewritten once for all of them. Open the group before the first batch is committed, and keep it open no
+ * longer than needed, because other erasures wait too.
  *
  * <p>Threading: one thread.
  */

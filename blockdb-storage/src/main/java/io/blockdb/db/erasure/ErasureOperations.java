@@ -153,7 +153,10 @@ public final class ErasureOperations {
         }
     }
 
-    /** The value of an entry if it can be erased, and a change of its expiry over the Redis protocol may have copied it; else null. */
+    /**
+     * The value of an entry if it can be erased, and a change of its expiry over the Redis protocol may have copied it;
+     * else null.
+     */
     private byte @Nullable [] copiedValue(ReadView view, TableName table, byte[] key, long sequence)
             throws IOException {
         List<Revision> first = ErasureWarnings.isOfRedis(table)

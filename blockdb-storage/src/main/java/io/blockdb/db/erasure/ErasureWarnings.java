@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.regex.Pattern;
 
-/** Says where the ledger itself shows that an erased value lives on: under other keys, in an outbox, or in an earlier database. */
+/**
+ * Says where the ledger itself shows that an erased value lives on: under other keys, in an outbox, or in an earlier
+ * database.
+ */
 public final class ErasureWarnings {
     private static final Pattern REDIS_TABLE = Pattern.compile("redis(-[0-9]{1,2})?");
     private static final int NAMED_MAX = 20;
@@ -45,8 +48,8 @@ public final class ErasureWarnings {
     }
 
     /**
-     * The warnings for the values of a key between two sequences, which are both included. It finds more before they are erased.
-     * It never fails, so that the erasure does not.
+     * The warnings for the values of a key between two sequences, which are both included. It finds more before they
+     * are erased. It never fails, so that the erasure does not.
      */
     static List<String> of(ReadView view, TableName table, byte[] key, long first, long last) {
         List<String> warnings = new ArrayList<>();

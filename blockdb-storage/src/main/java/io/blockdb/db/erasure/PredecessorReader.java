@@ -58,7 +58,9 @@ public final class PredecessorReader {
                         + advice(what));
     }
 
-    /** As {@link #reminder(List, String)} for the records that a view sees. It never fails, so that the change does not. */
+    /**
+     * As {@link #reminder(List, String)} for the records that a view sees. It never fails, so that the change does not.
+     */
     public static Optional<String> reminder(ReadView view, String what) {
         List<Checkpoint> previous = new ArrayList<>();
         try (KeyCursor holds = view.cursor(SystemTables.HOLDS, keys())) {

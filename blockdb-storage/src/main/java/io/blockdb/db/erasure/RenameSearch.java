@@ -19,11 +19,12 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the entries of other keys to or from which {@code RENAME} has moved a value. No release records that command. But it writes
- * one batch, which ends the value at one key and puts it at another. So the search goes from batch to batch, in both directions.
+ * Finds the entries of other keys to or from which {@code RENAME} has moved a value. No release records that command.
+ * But it writes one batch, which ends the value at one key and puts it at another. So the search goes from batch to
+ * batch, in both directions.
  *
- * <p>It follows values, and not keys. Otherwise a temporary key would connect all records that were renamed from it. It reads
- * a bounded amount, and cannot see a {@code COPY}, whose batch does not touch the source.
+ * <p>It follows values, and not keys. Otherwise a temporary key would connect all records that were renamed from it. It
+ * reads a bounded amount, and cannot see a {@code COPY}, whose batch does not touch the source.
  *
  * <p>Threading: one thread. One object makes one search.
  */
@@ -104,9 +105,9 @@ final class RenameSearch {
     }
 
     /**
-     * Whether a put may have got its value from a revision that its batch has replaced. Batches often overwrite many unrelated
-     * keys, so then only equal values count. Otherwise {@code APPEND} may have extended the value. The length stands in for an
-     * erased value only after a delete, or a change of the expiry.
+     * Whether a put may have got its value from a revision that its batch has replaced. Batches often overwrite many
+     * unrelated keys, so then only equal values count. Otherwise {@code APPEND} may have extended the value. The length
+     * stands in for an erased value only after a delete, or a change of the expiry.
      *
      * @param deleted whether the batch has deleted the key of that revision
      */

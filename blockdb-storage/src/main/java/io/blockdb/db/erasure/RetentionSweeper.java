@@ -49,9 +49,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Erases the values that are older than the rule of their table allows. It only proposes: apply refuses a batch if a hold
- * or another rule has come meanwhile. In a cluster the leader does it. All tables that may have due values read the ledger in
- * one scan ({@link Sweeps}), and their values are overwritten together.
+ * Erases the values that are older than the rule of their table allows. It only proposes: apply refuses a batch if a
+ * hold or another rule has come meanwhile. In a cluster the leader does it. All tables that may have due values read
+ * the ledger in one scan ({@link Sweeps}), and their values are overwritten together.
  *
  * <p>Threading: any thread. Its duty starts when the ledger has the level for retention.
  */
@@ -62,8 +62,8 @@ public final class RetentionSweeper {
     private static final Duration OVERDUE_WHILE_OFF = Duration.ofDays(2);
 
     /**
-     * What this many rounds of {@link Sweeps#read} have found is committed before the next ones. Apply looks up each value's
-     * entry, table by table, and its cache still holds that much of the ledger.
+     * What this many rounds of {@link Sweeps#read} have found is committed before the next ones. Apply looks up each
+     * value's entry, table by table, and its cache still holds that much of the ledger.
      */
     private static final int COMMITTED_ROUNDS = 4;
 
@@ -212,7 +212,10 @@ public final class RetentionSweeper {
         pauses.add(reason);
     }
 
-    /** Why nothing may be erased in the background now. Null if it may, or if no rule erases anyway. Empty for a usual pause. */
+    /**
+     * Why nothing may be erased in the background now. Null if it may, or if no rule erases anyway. Empty for a usual
+     * pause.
+     */
     private @Nullable String pause() throws IOException {
         if (state.level() < RetentionTable.LEVEL || tasks(views.now()).isEmpty()) {
             return null;
@@ -261,8 +264,8 @@ public final class RetentionSweeper {
     }
 
     /**
-     * Erases due values of some tasks, at most about as many as one step overwrites, and waits for that step. Two threads may
-     * do that at once. Then a batch of one is refused, and each progress that they leave is true.
+     * Erases due values of some tasks, at most about as many as one step overwrites, and waits for that step. Two
+     * threads may do that at once. Then a batch of one is refused, and each progress that they leave is true.
      */
     private Erased erase(ReadView view, List<Task> tasks, boolean inBackground) throws IOException {
         Map<Task, TableSweep> accepted = begin(view, tasks, false);
@@ -324,8 +327,8 @@ public final class RetentionSweeper {
     }
 
     /**
-     * Logs what the background erasure leaves undone. A program that runs briefly may end before any round, and never reads the
-     * state of its duties.
+     * Logs what the background erasure leaves undone. A program that runs briefly may end before any round, and never
+     * reads the state of its duties.
      */
     public void warnAtClose() {
         String undone = undone();

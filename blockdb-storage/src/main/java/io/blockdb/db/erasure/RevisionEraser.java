@@ -18,11 +18,11 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * Erases the revisions of one key, as {@code BlockDb.eraseRevisions}. It proposes ordinary erasures, which every release
- * decides alike, and holds one batch of them in memory.
+ * Erases the revisions of one key, as {@code BlockDb.eraseRevisions}. It proposes ordinary erasures, which every
+ * release decides alike, and holds one batch of them in memory.
  *
- * <p>The youngest value goes first. A hold covers the whole key, and {@code keep} protects the youngest values. So the ledger
- * refuses the first batch if it would refuse any.
+ * <p>The youngest value goes first. A hold covers the whole key, and {@code keep} protects the youngest values. So the
+ * ledger refuses the first batch if it would refuse any.
  *
  * <p>Threading: one thread. One object makes one call.
  */

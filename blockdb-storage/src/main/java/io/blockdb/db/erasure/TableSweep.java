@@ -19,14 +19,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the values of a table that are older than a period in one view. The times of blocks never go back, so it reads the
- * table's entries in order and stops at the first that is too young. It goes back only after a hold of the table was released.
- * It writes nothing.
+ * Finds the values of a table that are older than a period in one view. The times of blocks never go back, so it reads
+ * the table's entries in order and stops at the first that is too young. It goes back only after a hold of the table
+ * was released. It writes nothing.
  *
  * <p>Threading: one thread.
  */
 final class TableSweep {
-    /** An erasure names its key, and shards write it twice. A batch within these two limits always fits into a block. */
+    /**
+     * An erasure names its key, and shards write it twice. A batch within these two limits always fits into a block.
+     */
     private static final int BATCH_VALUES_MAX = 250;
 
     private static final int BATCH_KEY_BYTES_MAX = 1 << 20;

@@ -23,9 +23,9 @@ import java.util.Base64;
 import java.util.List;
 
 /**
- * Writes the part of a ledger that a checkpoint covers to a file that can be checked offline. docs/internals/proof-export.md
- * describes the format; {@link ProofExportChecker} reads it. The file consists of lines of JSON, whose fields have a
- * fixed order.
+ * Writes the part of a ledger that a checkpoint covers to a file that can be checked offline.
+ * docs/internals/proof-export.md describes the format; {@link ProofExportChecker} reads it. The file consists of lines
+ * of JSON, whose fields have a fixed order.
  *
  * <p>Threading: one thread; others may write meanwhile.
  */

@@ -19,11 +19,11 @@ import org.jspecify.annotations.Nullable;
  *   00 | sequence, 8 bytes                 an entry with too long or too many values, which every search must read
  * </pre>
  *
- * <p>The value is the length of what precedes the key, in 2 bytes, and a byte with bit 0 if the entry has several keys and
- * bit 1 if a field is missing. In the second case it is the key.
+ * <p>The value is the length of what precedes the key, in 2 bytes, and a byte with bit 0 if the entry has several keys
+ * and bit 1 if a field is missing. In the second case it is the key.
  *
- * <p>History: version 1, BlockDB 0.1. Version 2 also has dates and times without a zone, and version 3 has
- * times with the name of a zone. They differ only if the index {@link #hasTimes}.
+ * <p>History: version 1, BlockDB 0.1. Version 2 also has dates and times without a zone, and version 3 has times with
+ * the name of a zone. They differ only if the index {@link #hasTimes}.
  *
  * <p>Threading: one thread at a time.
  */

@@ -6,8 +6,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when a search must warn of a followed transaction with several users or references. Its entries have one author, which
- * a filter for one of those users or references does not match. The clients for JavaScript and Python have the same rule.
+ * Decides when a search must warn of a followed transaction with several users or references. Its entries have one
+ * author, which a filter for one of those users or references does not match. The clients for JavaScript and Python
+ * have the same rule.
  */
 public final class JointAuthors {
     /** The end user that the command follow records for several. */

@@ -8,7 +8,9 @@ public final class ListDiff {
     /** The most pairs of elements that are compared. The equal elements at both ends do not count. */
     private static final long PAIRS_MAX = 250_000;
 
-    /** Neighbouring elements that were replaced by others, and the indexes at which both begin. One side may be empty. */
+    /**
+     * Neighbouring elements that were replaced by others, and the indexes at which both begin. One side may be empty.
+     */
     public record Edit(int oldIndex, List<String> removed, int newIndex, List<String> added) {}
 
     private ListDiff() {}

@@ -15,8 +15,8 @@ import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells whether JSON values fulfil conditions, and where they belong in an order. It also adds up the fields of a query,
- * and counts the fields that it could not read.
+ * Tells whether JSON values fulfil conditions, and where they belong in an order. It also adds up the fields of a
+ * query, and counts the fields that it could not read.
  *
  * <p>Threading: one thread at a time.
  */
@@ -236,7 +236,10 @@ public final class QueryMatcher {
         gapCollector.count(key, json, summed ? fields.size() : uses.size());
     }
 
-    /** Keeps or forgets the gaps that were recorded since the last call. Returns of how many values they are kept in all. */
+    /**
+     * Keeps or forgets the gaps that were recorded since the last call. Returns of how many values they are kept in
+     * all.
+     */
     public long settleGaps(boolean keep) {
         return gapCollector.settle(keep);
     }

@@ -4,7 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.util.stream.IntStream;
 
-/** Looks for a text in keys and references. It ignores only the case of A to Z, on which all languages and their versions agree. */
+/**
+ * Looks for a text in keys and references. It ignores only the case of A to Z, on which all languages and their
+ * versions agree.
+ */
 public final class TextSearch {
     private TextSearch() {}
 

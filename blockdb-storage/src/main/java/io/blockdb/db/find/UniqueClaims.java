@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  *   02 ff | fields, each as {@link OrderedEncoding} encodes it, or as 00 and the leaf hash of that if it is longer than 64 bytes
  * </pre>
  *
- * <p>History: version 1, BlockDB 0.1. Which values are equal is a rule of the ledger, and must never change.
- * So a time claims something only if it has a zone.
+ * <p>History: version 1, BlockDB 0.1. Which values are equal is a rule of the ledger, and must never change. So a time
+ * claims something only if it has a zone.
  *
  * <p>Threading: one thread at a time.
  */

@@ -74,7 +74,9 @@ public record WhereClause(String text, List<FieldRange> ranges, List<Expression>
         return new WhereClause(text, List.copyOf(ranges.values()), List.copyOf(rest));
     }
 
-    /** Reads conditions as the parts that {@code and} joins. With an {@code or} outside of parentheses, there is one. */
+    /**
+     * Reads conditions as the parts that {@code and} joins. With an {@code or} outside of parentheses, there is one.
+     */
     static List<Part> parts(String text) {
         QueryTokenizer in = new QueryTokenizer(text);
         List<Part> parts = new ArrayList<>();

@@ -11,8 +11,8 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Version 2 of an anchor, which is overwritten in place. It has two slots of two pages, and a page has 4 KiB. A new note
- * goes to both pages of the slot that has the older one. The note of the largest tree counts.
+ * Version 2 of an anchor, which is overwritten in place. It has two slots of two pages, and a page has 4 KiB. A new
+ * note goes to both pages of the slot that has the older one. The note of the largest tree counts.
  *
  * <pre>
  *    0  u32  CRC32C of the rest of the page
@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  *   20       the note, then zeros
  * </pre>
  *
- * <p>Only the first sector of a page ever changes, so a crash leaves each slot a valid page. A slot without one is damaged.
- * It may have held the newest note, so the whole file is then invalid.
+ * <p>Only the first sector of a page ever changes, so a crash leaves each slot a valid page. A slot without one is
+ * damaged. It may have held the newest note, so the whole file is then invalid.
  */
 public final class AnchorSlots {
     private static final int PAGE = 4 << 10;

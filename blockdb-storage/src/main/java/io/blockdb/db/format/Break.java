@@ -66,7 +66,9 @@ public record Break(Kind kind, long blocks, long since, long at, String subject,
         return new Break(kind, survived.blocks(), survived.timestamp(), now, "", "", "");
     }
 
-    /** The theft of a key, which counts only up to a tree. After a restore, the ledger may lack the key and the tree. */
+    /**
+     * The theft of a key, which counts only up to a tree. After a restore, the ledger may lack the key and the tree.
+     */
     public static Break stolenKey(String keyId, long treeSize, String root, long now, String author) {
         return new Break(Kind.STOLEN_KEY, treeSize, 0, now, keyId, root, author);
     }

@@ -17,8 +17,8 @@ import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
 
 /**
- * The format of {@code BREAKS}, which holds the breaks of a ledger until they are its entries. It is replaced atomically,
- * and exists only while a break waits. Members send each other the same bytes.
+ * The format of {@code BREAKS}, which holds the breaks of a ledger until they are its entries. It is replaced
+ * atomically, and exists only while a break waits. Members send each other the same bytes.
  *
  * <p>One line of UTF-8 for each break, oldest first:
  *

@@ -188,8 +188,8 @@ public final class DataDirectory implements Closeable {
     }
 
     /**
-     * Creates a directory with its lock file, unless they exist. A power failure can leave any part of a restore's files.
-     * Without the lock file, {@link #open} would refuse them as foreign.
+     * Creates a directory with its lock file, unless they exist. A power failure can leave any part of a restore's
+     * files. Without the lock file, {@link #open} would refuse them as foreign.
      */
     public static void claim(FileSystem fileSystem, Path root) throws IOException {
         fileSystem.createDirectories(root);

@@ -11,7 +11,8 @@ import java.util.Map;
 import java.util.regex.Pattern;
 
 /**
- * The format of {@code BACKUPS}, the list of the known backups of a database. An erasure does not change backups, so {@code erase} lists them.
+ * The format of {@code BACKUPS}, the list of the known backups of a database. An erasure does not change backups, so
+ * {@code erase} lists them.
  *
  * <p>One line of UTF-8 for each directory, oldest first:
  *

@@ -12,8 +12,8 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * Rules out the keys that the index does not have. It asks each memtable and each Bloom filter about many keys at once, so
- * that their cache misses overlap. A batch for a write-once table needs this answer for every key.
+ * Rules out the keys that the index does not have. It asks each memtable and each Bloom filter about many keys at once,
+ * so that their cache misses overlap. A batch for a write-once table needs this answer for every key.
  *
  * <p>Threading: the committer only.
  */
@@ -74,8 +74,8 @@ public final class AbsentKeyFilter {
     }
 
     /**
-     * Asks files that are sorted by key about the keys {@code numbers[from, to)}. It halves the files and divides the keys
-     * between the halves, so each file gets all its keys at once.
+     * Asks files that are sorted by key about the keys {@code numbers[from, to)}. It halves the files and divides the
+     * keys between the halves, so each file gets all its keys at once.
      */
     private void probeSorted(List<SstableInfo> files, int from, int to) {
         if (from == to
@@ -95,8 +95,8 @@ public final class AbsentKeyFilter {
     }
 
     /**
-     * Moves the keys below a pivot to the front of {@code numbers[from, to)}, and returns where they end. The processor cannot
-     * guess the comparisons of random keys, so no branch depends on them.
+     * Moves the keys below a pivot to the front of {@code numbers[from, to)}, and returns where they end. The processor
+     * cannot guess the comparisons of random keys, so no branch depends on them.
      */
     private int partition(int from, int to, byte[] pivot) {
         int end = from;

@@ -24,8 +24,8 @@ final class ChunkCache {
     private static final long HEIGHTS_BYTES_MAX = 1 << 20;
 
     /**
-     * A read continues the chunk before it if it begins up to this many entries later. Finding a block costs more than reading
-     * some small ones, and the next scan probably wants those.
+     * A read continues the chunk before it if it begins up to this many entries later. Finding a block costs more than
+     * reading some small ones, and the next scan probably wants those.
      */
     private static final long NEAR_ENTRIES = 2000;
 

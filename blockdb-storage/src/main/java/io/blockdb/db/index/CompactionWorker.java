@@ -36,9 +36,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Picks and merges compactions, one at a time, beside the flushes of {@link IndexMaintenance}. It never writes the manifest: it hands
- * each result to the maintenance thread, and waits until that has applied it to the current version. Flushes only add newer files to
- * level 0, so the inputs of a compaction stay valid meanwhile.
+ * Picks and merges compactions, one at a time, beside the flushes of {@link IndexMaintenance}. It never writes the
+ * manifest: it hands each result to the maintenance thread, and waits until that has applied it to the current version.
+ * Flushes only add newer files to level 0, so the inputs of a compaction stay valid meanwhile.
  *
  * <p>Threading: the steps of {@link #duty} run on a thread other than the maintenance thread; all else from any thread.
  */

@@ -15,9 +15,9 @@ import org.jspecify.annotations.Nullable;
  * history of such keys for good. Without the ranges, finding the first key of a queue would mean stepping over every
  * key that was ever removed from it.
  *
- * <p>In a range, the newest entry of each key hides the key. A range is valid until one of its keys is written. Then that
- * key is cut out of the range, before readers see the write. A view can use a range if it sees the newest entries of all
- * keys in it, and if its time is after the expiry of those that expire.
+ * <p>In a range, the newest entry of each key hides the key. A range is valid until one of its keys is written. Then
+ * that key is cut out of the range, before readers see the write. A view can use a range if it sees the newest entries
+ * of all keys in it, and if its time is after the expiry of those that expire.
  *
  * <p>A delete counts as a put here. It can reach a key that has expired for a cursor, but not yet by the clock of its
  * proposer. The conditions of a batch rely on {@link Range#newest}, and must see that delete on every member.

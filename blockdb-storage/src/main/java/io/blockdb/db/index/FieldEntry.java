@@ -28,8 +28,8 @@ final class FieldEntry {
     private final long sequence;
 
     /**
-     * The second to ninth byte of the key as a number. The first byte is left out: where it differs, the second one does
-     * too, in the same direction ({@link IndexKeys}).
+     * The second to ninth byte of the key as a number. The first byte is left out: where it differs, the second one
+     * does too, in the same direction ({@link IndexKeys}).
      */
     private final long beginning;
 

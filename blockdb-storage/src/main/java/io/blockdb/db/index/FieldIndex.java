@@ -356,7 +356,9 @@ public final class FieldIndex implements AutoCloseable {
         return index.unflushedBytes();
     }
 
-    /** Whether the active memtable has reached its share of the memory. The share shrinks as other indexes are opened. */
+    /**
+     * Whether the active memtable has reached its share of the memory. The share shrinks as other indexes are opened.
+     */
     public boolean exceedsItsShare() {
         Memtable active = index.state().active();
         return active.entryCount() > 0 && active.memoryBytes() >= Math.min(memtableMax, memory.share());
@@ -367,7 +369,9 @@ public final class FieldIndex implements AutoCloseable {
         return index.state().frozen().size();
     }
 
-    /** Whether the next work is a compaction of level 0 that can wait for more files, and so rewrite level 1 less often. */
+    /**
+     * Whether the next work is a compaction of level 0 that can wait for more files, and so rewrite level 1 less often.
+     */
     public boolean canPutOffCompaction() {
         IndexState now = index.state();
         IndexVersion current = now.tables().version();
@@ -449,8 +453,8 @@ public final class FieldIndex implements AutoCloseable {
     }
 
     /**
-     * Marks the files that have an entry whose value is being erased. No new file gets the entry. After the last value of
-     * a step, call {@link #rewriteNextMarked} until it returns false.
+     * Marks the files that have an entry whose value is being erased. No new file gets the entry. After the last value
+     * of a step, call {@link #rewriteNextMarked} until it returns false.
      *
      * @param pairs what the index has for the entry; null if that is unknown
      */
@@ -469,8 +473,8 @@ public final class FieldIndex implements AutoCloseable {
     }
 
     /**
-     * Rewrites one file that {@link #markErased} has marked. Returns false if none is left. Then no file of the index has
-     * one of the values.
+     * Rewrites one file that {@link #markErased} has marked. Returns false if none is left. Then no file of the index
+     * has one of the values.
      */
     public boolean rewriteNextMarked() throws IOException {
         files.lock();

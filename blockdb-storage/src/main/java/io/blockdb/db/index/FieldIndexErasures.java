@@ -15,10 +15,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The erased values that a {@link FieldIndex} may still have: their sequences, which no new file gets, and the files that
- * must be rewritten without them.
+ * The erased values that a {@link FieldIndex} may still have: their sequences, which no new file gets, and the files
+ * that must be rewritten without them.
  *
- * <p>The sequences are in an array. A bitmap would take far more memory for a table that has few of the ledger's entries.
+ * <p>The sequences are in an array. A bitmap would take far more memory for a table that has few of the ledger's
+ * entries.
  *
  * <p>Threading: one thread at a time.
  */
@@ -134,8 +135,8 @@ final class FieldIndexErasures {
     }
 
     /**
-     * Forgets the sequences that no memtable has and that the index will not get again. Does nothing between {@link #add}
-     * and {@link #finish}, because the files still need them.
+     * Forgets the sequences that no memtable has and that the index will not get again. Does nothing between
+     * {@link #add} and {@link #finish}, because the files still need them.
      *
      * @param flushed the files have all entries below this sequence
      */

@@ -38,8 +38,8 @@ final class FieldIndexFiles {
     static final TableName ENTRIES = TableName.of("i");
 
     /**
-     * Says that the index has, or had, parts of values that can be erased. Its files are then overwritten before they are
-     * deleted, so that nothing stays in free blocks of the disk.
+     * Says that the index has, or had, parts of values that can be erased. Its files are then overwritten before they
+     * are deleted, so that nothing stays in free blocks of the disk.
      */
     private static final String SALTED = "SALTED";
 

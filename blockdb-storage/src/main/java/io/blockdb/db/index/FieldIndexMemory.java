@@ -13,8 +13,9 @@ import java.util.function.IntConsumer;
  * The part of the memtables' memory that indexes of fields may take: a quarter, however many indexes there are. The
  * memtables of the keys are smaller by what is in use here.
  *
- * <p>Half of it is for the memtables of the indexes, in equal shares. The other half is for two large {@link FieldIndexUpdate
- * steps} with two buffers each: one of a unique index, because writes wait for it, and one of another index.
+ * <p>Half of it is for the memtables of the indexes, in equal shares. The other half is for two large
+ * {@link FieldIndexUpdate steps} with two buffers each: one of a unique index, because writes wait for it, and one of
+ * another index.
  *
  * <p>Databases with one {@code Resources} share one instance. Any other database has its own, whose part of the quarter
  * is proportional to its number of indexes. So the limits change as indexes are opened and closed.

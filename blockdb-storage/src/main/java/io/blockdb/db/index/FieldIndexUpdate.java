@@ -59,7 +59,10 @@ public final class FieldIndexUpdate implements Closeable {
         this.work = work;
     }
 
-    /** Adds the next entries of the table. Returns false if the index is being closed, or if a reader has no more memory. */
+    /**
+     * Adds the next entries of the table. Returns false if the index is being closed, or if a reader has no more
+     * memory.
+     */
     public boolean add(TableScanner.Part part, ErasedValues erased) throws IOException {
         ledgerBytes += part.bytes();
         work.accept(1 + (int) (part.bytes() / LEDGER_BYTES_PER_WORK));

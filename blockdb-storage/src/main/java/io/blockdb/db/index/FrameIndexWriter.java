@@ -12,8 +12,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores the frame indexes of the ledger, so that a read of an old block does not walk its segment. Segments without one,
- * such as those of an older release, are read once in the background.
+ * Stores the frame indexes of the ledger, so that a read of an old block does not walk its segment. Segments without
+ * one, such as those of an older release, are read once in the background.
  *
  * <p>Threading: any thread.
  */

@@ -8,7 +8,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets one thread run a step on another and wait for it. Each step either runs completely or is cancelled before it begins.
+ * Lets one thread run a step on another and wait for it. Each step either runs completely or is cancelled before it
+ * begins.
  *
  * <p>Threading: one thread at a time calls {@link #call}, another {@link #runPending}, and any {@link #close}.
  */

@@ -301,7 +301,9 @@ public final class IndexMaintenance {
         return stopping;
     }
 
-    /** Called between the values and files of a step of erasures. It throws if the manifest must not change any more. */
+    /**
+     * Called between the values and files of a step of erasures. It throws if the manifest must not change any more.
+     */
     private void pauseErasing() throws IOException {
         erasing.progress();
         flushMeanwhile();

@@ -56,7 +56,10 @@ final class LedgerChunk {
         }
     }
 
-    /** The entries of a table in the order of the ledger: the number of the block in the high half, the index in the low. */
+    /**
+     * The entries of a table in the order of the ledger: the number of the block in the high half, the index in the
+     * low.
+     */
     private static final class Positions {
         private long[] values = new long[2];
         private int size;

@@ -49,8 +49,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LsmIndex implements AutoCloseable {
     /**
-     * The most memtables that a read-only open fills with missing blocks. A writer with the same settings has fewer that
-     * are not flushed.
+     * The most memtables that a read-only open fills with missing blocks. A writer with the same settings has fewer
+     * that are not flushed.
      */
     public static final int READ_ONLY_MEMTABLES_MAX = 8;
 

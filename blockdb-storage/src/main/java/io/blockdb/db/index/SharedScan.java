@@ -12,10 +12,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * Lets many scans of tables read the ledger together, wherever each of them is.
  *
- * <p>The scan that is furthest behind leads a group. Another scan joins that group if the leader is closer to it than the goal
- * is. Each round reads one window of blocks for each group, and the members that begin in it take their entries from the cache.
- * The other members wait until the window reaches them. So no scan needs more than twice its own time. And each group has
- * less than half as far to go as the one behind it, so all together read at most twice what the slowest needs.
+ * <p>The scan that is furthest behind leads a group. Another scan joins that group if the leader is closer to it than
+ * the goal is. Each round reads one window of blocks for each group, and the members that begin in it take their
+ * entries from the cache. The other members wait until the window reaches them. So no scan needs more than twice its
+ * own time. And each group has less than half as far to go as the one behind it, so all together read at most twice
+ * what the slowest needs.
  *
  * <p>Threading: one thread at a time, except for {@link #hasFailed}.
  *

@@ -8,9 +8,9 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A bounded, ascending list of spans of sequences. It contains every sequence that was added, and may contain others: when
- * the list is full, two neighbours become one span. Those are the two whose gap is smallest for its age, so the newest
- * part of the list stays exact.
+ * A bounded, ascending list of spans of sequences. It contains every sequence that was added, and may contain others:
+ * when the list is full, two neighbours become one span. Those are the two whose gap is smallest for its age, so the
+ * newest part of the list stays exact.
  *
  * <p>Threading: one thread at a time.
  */

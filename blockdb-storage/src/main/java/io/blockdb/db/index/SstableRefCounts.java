@@ -26,8 +26,9 @@ import org.slf4j.LoggerFactory;
  * Counts the versions of an {@link LsmIndex} that use each SSTable, and deletes a file after the last of them. Beside a
  * writer in another process it also keeps the files open.
  *
- * <p>The last user of a version may be any reader, or the committer while it looks up a key. Deleting the inputs of a compaction
- * can take hundreds of milliseconds. So they leave that to the background, if the index has one ({@link #deleteInBackground}).
+ * <p>The last user of a version may be any reader, or the committer while it looks up a key. Deleting the inputs of a
+ * compaction can take hundreds of milliseconds. So they leave that to the background, if the index has one
+ * ({@link #deleteInBackground}).
  *
  * <p>Threading: any thread.
  */

@@ -12,19 +12,21 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the entries of a table in the order of the ledger. Indexes of fields, proved tables and retention all read through
- * it, so that their work grows with their own tables:
+ * Reads the entries of a table in the order of the ledger. Indexes of fields, proved tables and retention all read
+ * through it, so that their work grows with their own tables:
  *
  * <ul>
- * <li>It skips the parts of the ledger in which a table has no entry ({@link TableSpans}).
- * <li>It caches the blocks that it has read last, grouped by table ({@link ChunkCache}). {@link SharedScan} orders the work of
- *     many tables so that they find their blocks there.
+ *   <li>It skips the parts of the ledger in which a table has no entry ({@link TableSpans}).
+ *   <li>It caches the blocks that it has read last, grouped by table ({@link ChunkCache}). {@link SharedScan} orders
+ *       the work of many tables so that they find their blocks there.
  * </ul>
  *
  * <p>Threading: any thread.
  */
 public final class TableScanner {
-    /** In the unknown part of the ledger, the index of keys tells where a table with up to this many entries has them. */
+    /**
+     * In the unknown part of the ledger, the index of keys tells where a table with up to this many entries has them.
+     */
     private static final int SEARCHED_ENTRIES_MAX = 10_000;
 
     private final Ledger ledger;
@@ -32,7 +34,10 @@ public final class TableScanner {
     private final boolean readOnly;
     private final ChunkCache chunks;
 
-    /** The last point that {@link #pointAt} took from the ledger. All tables of a round ask for it, and each would read its block. */
+    /**
+     * The last point that {@link #pointAt} took from the ledger. All tables of a round ask for it, and each would read
+     * its block.
+     */
     private volatile LedgerPoint lastPoint = Ledger.GENESIS;
 
     /**
@@ -80,7 +85,10 @@ public final class TableScanner {
         return index.tableSpans().spans(ledger).next(table, from).first();
     }
 
-    /** How many entries of all tables a scan of one table passes, from a sequence to before {@code end}. It reads no block. */
+    /**
+     * How many entries of all tables a scan of one table passes, from a sequence to before {@code end}. It reads no
+     * block.
+     */
     public long distance(TableName table, long from, long end) throws IOException {
         long entries = 0;
         for (long at = from; at < end; ) {

@@ -15,11 +15,12 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Knows roughly where in the ledger the entries of each table are. A table has no entry outside its spans, so a scan skips
- * the rest of the ledger.
+ * Knows roughly where in the ledger the entries of each table are. A table has no entry outside its spans, so a scan
+ * skips the rest of the ledger.
  *
- * <p>The spans grow with each entry that the index gets. Sequences that this object has never seen are <em>unknown</em>,
- * and count as a span of every table. That is the part of the ledger that an older release or another process has indexed.
+ * <p>The spans grow with each entry that the index gets. Sequences that this object has never seen are
+ * <em>unknown</em>, and count as a span of every table. That is the part of the ledger that an older release or another
+ * process has indexed.
  *
  * <p>Threading: {@link #add} on the committer only; everything else from any thread.
  */
@@ -27,7 +28,9 @@ public final class TableSpans {
     /** The sequence after the last one that was added. */
     private final AtomicLong end;
 
-    /** The table of the newest entries, which are not in {@link #tables} yet. The committer changes it under the lock. */
+    /**
+     * The table of the newest entries, which are not in {@link #tables} yet. The committer changes it under the lock.
+     */
     private @Nullable TableName newest;
 
     @GuardedBy("this")
@@ -92,8 +95,8 @@ public final class TableSpans {
     }
 
     /**
-     * The first span at or after a sequence in which a table may have entries. There always is one, because nothing is known
-     * about future entries.
+     * The first span at or after a sequence in which a table may have entries. There always is one, because nothing is
+     * known about future entries.
      */
     synchronized Span next(TableName table, long from) {
         Span next = new Span(Math.max(from, storeNewest()), Long.MAX_VALUE);
@@ -131,7 +134,10 @@ public final class TableSpans {
         searched.add(table);
     }
 
-    /** Writes the unknown spans and the number of tables. For each table it writes name, whether it was searched, and spans. */
+    /**
+     * Writes the unknown spans and the number of tables. For each table it writes name, whether it was searched, and
+     * spans.
+     */
     synchronized void encode(ByteWriter out) {
         storeNewest();
         unknown.encode(out);

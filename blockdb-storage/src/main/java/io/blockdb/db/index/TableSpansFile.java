@@ -25,9 +25,9 @@ import org.slf4j.LoggerFactory;
  *   "BDBT" | u8 version 1 | {@link LedgerPoint} up to which it describes the ledger | {@link TableSpans#encode} | CRC32C of all before
  * </pre>
  *
- * <p>Each flush replaces the file before the manifest, so the file describes at least what the SSTables contain. It is not a
- * part of the manifest, because older releases must still read that. They leave the file behind. If it is behind, missing,
- * damaged or of another history, the rest of the ledger is unknown, and scans only read more.
+ * <p>Each flush replaces the file before the manifest, so the file describes at least what the SSTables contain. It is
+ * not a part of the manifest, because older releases must still read that. They leave the file behind. If it is behind,
+ * missing, damaged or of another history, the rest of the ledger is unknown, and scans only read more.
  *
  * <p>The file is read at its first use, so a process that only gets or puts does not read it.
  *

@@ -264,7 +264,9 @@ public final class Components implements Closeable {
         return !options.readOnly() && !isBackupCopy() && writePath.mayWriteUpkeep(level);
     }
 
-    /** A root never begins a second history. But whoever writes to a backup copy has begun one, and keeps its proofs. */
+    /**
+     * A root never begins a second history. But whoever writes to a backup copy has begun one, and keeps its proofs.
+     */
     private boolean mayWriteRoot() throws IOException {
         return state.entries() > entriesAtOpen || !isBackupCopy();
     }

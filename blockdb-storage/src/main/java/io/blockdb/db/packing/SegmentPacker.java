@@ -30,8 +30,9 @@ import org.slf4j.LoggerFactory;
 /**
  * The duty that packs sealed segments, the oldest first. Each member does that for itself, and no block changes.
  *
- * <p>Nothing waits for this work, so it gives way. It pauses while writers are busy, gives up a segment that an erasure needs, and
- * stops before it takes room that writes may use. A segment that cannot be packed does not hold up the others.
+ * <p>Nothing waits for this work, so it gives way. It pauses while writers are busy, gives up a segment that an erasure
+ * needs, and stops before it takes room that writes may use. A segment that cannot be packed does not hold up the
+ * others.
  *
  * <p>Threading: any thread that does not hold the commit lock; one segment at a time.
  */
@@ -41,7 +42,9 @@ public final class SegmentPacker {
     /** After this many bytes of a segment, the duty looks at writers, erasures and the disk. */
     private static final int SLICE_BYTES = 128 << 10;
 
-    /** Beside a thousand new entries a second or more, packing works for one part of the time, and pauses for this many. */
+    /**
+     * Beside a thousand new entries a second or more, packing works for one part of the time, and pauses for this many.
+     */
     private static final int PAUSE_PARTS = 30;
 
     private static final long PAUSE_NANOS_PER_ENTRY = 1_000_000;
@@ -127,7 +130,8 @@ public final class SegmentPacker {
     /**
      * Works in the background from now on if the options say so, or else the directory, which remembers the decision.
      *
-     * @param byDefault whether {@link Packing#AUTO} enables packing, as for a new ledger, which no older release has to open
+     * @param byDefault whether {@link Packing#AUTO} enables packing, as for a new ledger, which no older release has to
+     *     open
      */
     public void start(boolean byDefault) throws IOException {
         if (options.readOnly()) {

@@ -43,15 +43,15 @@ import org.slf4j.LoggerFactory;
  * from it.
  *
  * <ol>
- * <li>If {@code ledger/} is empty, its volume may not be mounted. Without a copy, ask that and change nothing. With
- *   one, the report says how to undo a ledger on the wrong disk.
- * <li>Repair a damaged ledger with {@link LedgerRepairer}. Headers and seals are restored from the surrounding data. Blocks
- *   are taken only from the given copy, and only if the blocks on both sides of the gap confirm them. All erasures are
- *   carried out again.
- * <li>If blocks remain lost, stop. The report lists them, with the keys that the index still knows. The index is kept,
- *   because it could not be rebuilt.
- * <li>Otherwise discard the index if it is damaged, or if the ledger was repaired, since an erasure may have to be
- *   repeated. Do the same with the ledger tree. Opening the database once rebuilds both.
+ *   <li>If {@code ledger/} is empty, its volume may not be mounted. Without a copy, ask that and change nothing. With
+ *       one, the report says how to undo a ledger on the wrong disk.
+ *   <li>Repair a damaged ledger with {@link LedgerRepairer}. Headers and seals are restored from the surrounding data.
+ *       Blocks are taken only from the given copy, and only if the blocks on both sides of the gap confirm them. All
+ *       erasures are carried out again.
+ *   <li>If blocks remain lost, stop. The report lists them, with the keys that the index still knows. The index is
+ *       kept, because it could not be rebuilt.
+ *   <li>Otherwise discard the index if it is damaged, or if the ledger was repaired, since an erasure may have to be
+ *       repeated. Do the same with the ledger tree. Opening the database once rebuilds both.
  * </ol>
  *
  * <p>Replaced files are kept ({@link Quarantine}). Crashes: each segment is replaced atomically, and the manifest is
@@ -188,7 +188,9 @@ public final class DatabaseRepair {
         return file.startsWith(INDEX) || file.startsWith(TREE);
     }
 
-    /** Whether a file belongs to an index of fields or a proved table, which has a directory in that of the main index. */
+    /**
+     * Whether a file belongs to an index of fields or a proved table, which has a directory in that of the main index.
+     */
     private static boolean isOfFields(String file) {
         return file.startsWith(INDEX) && file.indexOf('/', INDEX.length()) > 0;
     }

@@ -116,8 +116,8 @@ public final class BackupRestore {
     }
 
     /**
-     * An update of a backup replaces ledger, checkpoint and description, in this order. If it broke off before the last step,
-     * the only checkpoint is that of the longer ledger, so that one is restored.
+     * An update of a backup replaces ledger, checkpoint and description, in this order. If it broke off before the last
+     * step, the only checkpoint is that of the longer ledger, so that one is restored.
      */
     private BackupFormat.Content upTo(@Nullable Checkpoint checkpoint, DataDirectory from, BackupFormat.Content content)
             throws IOException {
@@ -131,7 +131,10 @@ public final class BackupRestore {
                         content.ledgerId(), copied, content.timeMicros(), true, content.keys(), content.files());
     }
 
-    /** Somebody may have used the copy as a database. Its checkpoint does not cover those blocks, so they count as unsigned. */
+    /**
+     * Somebody may have used the copy as a database. Its checkpoint does not cover those blocks, so they count as
+     * unsigned.
+     */
     private BackupFormat.Content withWrites(DataDirectory from, BackupFormat.Content content, Consumer<String> warnings)
             throws IOException {
         LedgerPoint end = new CopyTail(from, options).writtenEnd();

@@ -23,8 +23,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates the data directory of a server from a backup of all shards. {@link BackupRestore} copies and proves each ledger up to
- * the cut. The files move into place when it has all of them.
+ * Creates the data directory of a server from a backup of all shards. {@link BackupRestore} copies and proves each
+ * ledger up to the cut. The files move into place when it has all of them.
  *
  * <p>Threading: one thread.
  */

@@ -23,8 +23,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The commands that repeat the protections of a history that is given up. Nothing can carry them over as a restore does,
- * because the other history serves on other machines, and takes changes only from its admins.
+ * The commands that repeat the protections of a history that is given up. Nothing can carry them over as a restore
+ * does, because the other history serves on other machines, and takes changes only from its admins.
  *
  * <p>A command has no text that a shell could interpret.
  */

@@ -34,11 +34,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The strictest state that the blocks after the end of a restore have given to each hold, table, principal and key. What
- * they loosen counts for nothing, because that may be the damage which the restore undoes.
+ * The strictest state that the blocks after the end of a restore have given to each hold, table, principal and key.
+ * What they loosen counts for nothing, because that may be the damage which the restore undoes.
  *
- * <p>Threading: one thread. Memory grows with the number of tables, keys, and restored principals and tokens, but not with
- * the number of their changes.
+ * <p>Threading: one thread. Memory grows with the number of tables, keys, and restored principals and tokens, but not
+ * with the number of their changes.
  */
 final class LaterProtections {
     /** What each system table can tighten. A test demands a row for every one. */

@@ -45,9 +45,9 @@ import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes one ledger of a backup into a new data directory, up to a height and a time. Of later blocks it
- * takes only the erasures of values that it has. They form new blocks, because a ledger must explain each missing value.
- * A {@link ProtectionCarrier} sees all blocks.
+ * Writes one ledger of a backup into a new data directory, up to a height and a time. Of later blocks it takes only the
+ * erasures of values that it has. They form new blocks, because a ledger must explain each missing value. A
+ * {@link ProtectionCarrier} sees all blocks.
  *
  * <p>Threading: one thread.
  */

@@ -14,9 +14,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Releases holds for a moment, so that a restore can repeat erasures.
- * No erasure may follow a hold that covers it, although the original has released that hold in a block that is left out.
- * So the restore releases it, and places it again after the last erasure.
+ * Releases holds for a moment, so that a restore can repeat erasures. No erasure may follow a hold that covers it,
+ * although the original has released that hold in a block that is left out. So the restore releases it, and places it
+ * again after the last erasure.
  *
  * <p>Threading: one thread.
  */

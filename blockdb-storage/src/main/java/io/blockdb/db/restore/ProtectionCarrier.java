@@ -30,9 +30,9 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Carries the protections of the blocks that a restore leaves out into the restored ledgers, and lists those that it must
- * not carry. It gets all blocks, then {@linkplain #survey surveys} each ledger, and then {@linkplain #carryInto writes} to
- * each. It writes ordinary batches, so the rules of the ledger judge them.
+ * Carries the protections of the blocks that a restore leaves out into the restored ledgers, and lists those that it
+ * must not carry. It gets all blocks, then {@linkplain #survey surveys} each ledger, and then
+ * {@linkplain #carryInto writes} to each. It writes ordinary batches, so the rules of the ledger judge them.
  *
  * <p>Threading: one thread.
  */
@@ -59,7 +59,8 @@ final class ProtectionCarrier {
 
     /**
      * @param wanted false to list all protections, and carry none
-     * @param needsSignatures whether the caller has given keys. Without them, intact hashes are all that proves any block
+     * @param needsSignatures whether the caller has given keys. Without them, intact hashes are all that proves any
+     *     block
      */
     ProtectionCarrier(boolean wanted, boolean needsSignatures) {
         this.carriesProved = wanted;
@@ -190,7 +191,9 @@ final class ProtectionCarrier {
                 .toList();
     }
 
-    /** Whether to take a theft that only the note of the backup has. Nothing signs that note, so the operator is told. */
+    /**
+     * Whether to take a theft that only the note of the backup has. Nothing signs that note, so the operator is told.
+     */
     boolean takesNotedTheft(Break theft, Consumer<String> notes) {
         if (Stream.of(toCarry, toList)
                 .map(later -> later.thefts.get(theft.subject()))

@@ -34,8 +34,8 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Compares one restored ledger with {@link LaterProtections}, and finds the batches that tighten it. Shards with the same
- * holds and periods get the same batches for them.
+ * Compares one restored ledger with {@link LaterProtections}, and finds the batches that tighten it. Shards with the
+ * same holds and periods get the same batches for them.
  *
  * <p>Threading: one thread.
  */
@@ -267,8 +267,8 @@ final class ProtectionPlan {
     }
 
     /**
-     * A new key alone tightens nothing. Once a key is retired, the ledger gets all later ones, so that the private keys and
-     * the key list that the owner has saved last fit it.
+     * A new key alone tightens nothing. Once a key is retired, the ledger gets all later ones, so that the private keys
+     * and the key list that the owner has saved last fit it.
      */
     private void keys() throws IOException {
         List<LedgerKey> restored = ledger.keys();

@@ -97,7 +97,8 @@ final class RestoreTarget {
     }
 
     /**
-     * Leaves the break of this restore beside a ledger. No restore can know whether the original has written later blocks.
+     * Leaves the break of this restore beside a ledger. No restore can know whether the original has written later
+     * blocks.
      *
      * @param earlier breaks that the backup knows, and that the restored blocks lack
      * @param survived the end of the blocks that are those of the original

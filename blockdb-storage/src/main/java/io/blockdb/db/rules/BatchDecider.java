@@ -25,23 +25,23 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides the batches of one proposal, in order, by the rules of {@code _format}. The result depends only on the ledger and the
- * proposal: this class reads no clock, no settings and no random numbers.
+ * Decides the batches of one proposal, in order, by the rules of {@code _format}. The result depends only on the ledger
+ * and the proposal: this class reads no clock, no settings and no random numbers.
  *
  * <ol>
- * <li>Check the request id. If it is in {@code _requests} and has not expired, the batch must be the same as the
- *   earlier one and gets the same answer. Otherwise it is refused.
- * <li>Check that no open part is in the way ({@link PartRules}).
- * <li>Check the conditions. They are read at the time of the proposal, as everything else. If one does not hold, the
- *   batch is refused.
- * <li>If implicit tables are off, check that all tables were created ({@link RulesTable}).
- * <li>Compare each operation with the existing entries. It adds an entry, or it matches an existing entry, or it is
- *   refused.
- * <li>If all operations match existing entries, the batch is a repetition of an earlier batch, or a single operation;
- *   anything else is refused. If only some match, the batch is refused. A refused batch changes nothing.
- * <li>Check that the proposer knew the newest rules of the tables, and has found no value that fails one.
- * <li>If the batch adds entries and has a request id, add one more entry for the id.
- * <li>Check the unique indexes ({@link UniqueRule}).
+ *   <li>Check the request id. If it is in {@code _requests} and has not expired, the batch must be the same as the
+ *       earlier one and gets the same answer. Otherwise it is refused.
+ *   <li>Check that no open part is in the way ({@link PartRules}).
+ *   <li>Check the conditions. They are read at the time of the proposal, as everything else. If one does not hold, the
+ *       batch is refused.
+ *   <li>If implicit tables are off, check that all tables were created ({@link RulesTable}).
+ *   <li>Compare each operation with the existing entries. It adds an entry, or it matches an existing entry, or it is
+ *       refused.
+ *   <li>If all operations match existing entries, the batch is a repetition of an earlier batch, or a single operation;
+ *       anything else is refused. If only some match, the batch is refused. A refused batch changes nothing.
+ *   <li>Check that the proposer knew the newest rules of the tables, and has found no value that fails one.
+ *   <li>If the batch adds entries and has a request id, add one more entry for the id.
+ *   <li>Check the unique indexes ({@link UniqueRule}).
  * </ol>
  *
  * <p>Threading: the committer only. One object decides one proposal.

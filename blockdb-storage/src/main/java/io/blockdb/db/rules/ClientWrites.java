@@ -24,7 +24,10 @@ public final class ClientWrites {
 
     private ClientWrites() {}
 
-    /** Counts each put and delete of a block, and one for each other batch of a client, such as a new table or an erasure. */
+    /**
+     * Counts each put and delete of a block, and one for each other batch of a client, such as a new table or an
+     * erasure.
+     */
     public static int countIn(LedgerBlock block) throws CorruptionException {
         int writes = 0;
         int records = 0;

@@ -20,7 +20,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code _credentials}: hashes of passwords and tokens, and accounts of single sign-on. The fields are written in this order:
+ * {@code _credentials}: hashes of passwords and tokens, and accounts of single sign-on. The fields are written in this
+ * order:
  *
  * <pre>
  *   ID/password     {"scheme":"pbkdf2-hmac-sha256","rounds":600000,"salt":"…base64…","hash":"…base64…"}

@@ -11,8 +11,8 @@ import java.util.Base64;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code _erasures}: the erased values, keyed by the sequence of their entries. Only salted values can be erased, and only
- * if no {@link ErasureProtection} forbids it.
+ * {@code _erasures}: the erased values, keyed by the sequence of their entries. Only salted values can be erased, and
+ * only if no {@link ErasureProtection} forbids it.
  */
 public final class ErasuresTable extends SystemTable {
     @Override

@@ -18,7 +18,10 @@ public final class FeatureVersionTable extends SystemTable {
     /** The highest level that this version implements. */
     public static final int LEVEL = 11;
 
-    /** The level of new ledgers. It is raised when a later one is first needed, so that older releases can read more ledgers. */
+    /**
+     * The level of new ledgers. It is raised when a later one is first needed, so that older releases can read more
+     * ledgers.
+     */
     public static final int FIRST = 1;
 
     /** Name and version of this program. */

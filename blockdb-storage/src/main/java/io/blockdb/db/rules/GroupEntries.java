@@ -14,8 +14,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The entries of {@code _principals} that make a principal a group. Each is written once, in the batch that adds the principal.
- * A group has no credentials, and two active principals are never the same group.
+ * The entries of {@code _principals} that make a principal a group. Each is written once, in the batch that adds the
+ * principal. A group has no credentials, and two active principals are never the same group.
  *
  * <pre>
  *   group/ID  {"issuer":"https://login.example.org","claim":"groups","value":"finance"}

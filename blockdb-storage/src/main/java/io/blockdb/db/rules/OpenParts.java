@@ -13,8 +13,9 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * Finds the parts that are open after a block. They follow from the ledger alone: the newest head in {@code _parts} names
- * the oldest part that may be open, and {@code _tx} says which have ended. The answers for the newest blocks are kept.
+ * Finds the parts that are open after a block. They follow from the ledger alone: the newest head in {@code _parts}
+ * names the oldest part that may be open, and {@code _tx} says which have ended. The answers for the newest blocks are
+ * kept.
  *
  * <p>Threading: any thread; only the committer calls {@link #remember}.
  */

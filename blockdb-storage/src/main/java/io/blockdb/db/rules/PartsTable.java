@@ -21,8 +21,9 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code _parts}: what transactions have prepared in this ledger. A part is one batch: an intention for each entry that it
- * will write, and then its head. The key of each is its own sequence. {@link PartRules} decides what is written here.
+ * {@code _parts}: what transactions have prepared in this ledger. A part is one batch: an intention for each entry that
+ * it will write, and then its head. The key of each is its own sequence. {@link PartRules} decides what is written
+ * here.
  */
 final class PartsTable extends SystemTable {
     /** The first byte of a head. An intention begins with the kind of its entry. */

@@ -25,7 +25,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code _principals}: principals, their API tokens, and {@linkplain GroupEntries groups}. The fields are written in this order:
+ * {@code _principals}: principals, their API tokens, and {@linkplain GroupEntries groups}. The fields are written in
+ * this order:
  *
  * <pre>
  *   ID              {"name":"ada","state":"active","grants":[{"role":"writer","table":"invoices"},{"role":"auditor"}]}

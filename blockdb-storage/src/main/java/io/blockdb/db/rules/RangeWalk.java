@@ -81,8 +81,8 @@ final class RangeWalk implements Closeable {
     }
 
     /**
-     * Says that the current key is <i>dead</i>: its newest entry is older than the condition, and hides it. {@link #next} may
-     * then leave out further dead keys. How many depends on what this process remembers.
+     * Says that the current key is <i>dead</i>: its newest entry is older than the condition, and hides it.
+     * {@link #next} may then leave out further dead keys. How many depends on what this process remembers.
      */
     void skipDead() {
         skips = true;

@@ -13,7 +13,10 @@ import java.io.IOException;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** {@code _totals}: the {@link Totals} of a table at a past block, each once. The rules never count, so no write waits for that. */
+/**
+ * {@code _totals}: the {@link Totals} of a table at a past block, each once. The rules never count, so no write waits
+ * for that.
+ */
 public final class TotalsTable extends SystemTable {
     /** The first level of the rules that has this table. */
     public static final int LEVEL = 11;

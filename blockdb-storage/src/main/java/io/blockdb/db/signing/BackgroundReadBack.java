@@ -13,8 +13,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads new blocks back between two checkpoints, so that a receipt finds little left to read. It signs nothing. So it goes
- * on while a signer or the cluster does not answer, and its lag is local work.
+ * Reads new blocks back between two checkpoints, so that a receipt finds little left to read. It signs nothing. So it
+ * goes on while a signer or the cluster does not answer, and its lag is local work.
  *
  * <p>Threading: any thread.
  */
@@ -22,7 +22,9 @@ final class BackgroundReadBack {
     /** This many bytes are left to the next signature. */
     private static final long UNREAD_BYTES = 48 << 20;
 
-    /** A burst of writes has the processors to itself for this long. Reading it back takes less time than writing it. */
+    /**
+     * A burst of writes has the processors to itself for this long. Reading it back takes less time than writing it.
+     */
     private static final Duration BURST = Duration.ofMillis(1500);
 
     private final Ledger ledger;
@@ -32,7 +34,9 @@ final class BackgroundReadBack {
             new Duty("read_back", "reading new blocks back", this::step).behind("bytes", this::unreadBytes);
     private final Lag lag;
 
-    /** Stands for the position until the checkpointer has one: the end of the ledger at the open, or at the last try. */
+    /**
+     * Stands for the position until the checkpointer has one: the end of the ledger at the open, or at the last try.
+     */
     private volatile long assumed;
 
     /** When the present burst has lasted too long, by {@link Duty#MACHINE}; null if little is unread. */

@@ -27,14 +27,14 @@ import org.jspecify.annotations.Nullable;
  * Signs checkpoints of an open database.
  *
  * <ol>
- * <li>Read the newest signed checkpoint from the anchor ({@link LocalAnchor}). If the ledger is shorter than that, or
- *   has another root there, its history is another one, and nothing is signed.
- * <li>Choose a key ({@link SigningKeySelector}).
- * <li>Sync the part of the ledger to be signed.
- * <li>Read the blocks since the newest signature back from the disk and recompute their hashes ({@link ReadBackVerifier}). This
- *   happens in slices, so that other callers wait for one slice at most.
- * <li>Wait for the {@link Replication} to agree. In a cluster, a majority of the members must have the same root.
- * <li>Sign the tree, write the anchor, and only then return the checkpoint. Each tree size is signed once.
+ *   <li>Read the newest signed checkpoint from the anchor ({@link LocalAnchor}). If the ledger is shorter than that, or
+ *       has another root there, its history is another one, and nothing is signed.
+ *   <li>Choose a key ({@link SigningKeySelector}).
+ *   <li>Sync the part of the ledger to be signed.
+ *   <li>Read the blocks since the newest signature back from the disk and recompute their hashes
+ *       ({@link ReadBackVerifier}). This happens in slices, so that other callers wait for one slice at most.
+ *   <li>Wait for the {@link Replication} to agree. In a cluster, a majority of the members must have the same root.
+ *   <li>Sign the tree, write the anchor, and only then return the checkpoint. Each tree size is signed once.
  * </ol>
  *
  * <p>Callers that wait share these steps: the first one signs all that was written by then.
@@ -60,7 +60,10 @@ final class Checkpointer {
     /** Set with {@link #lock} held; null until the first blocks are read back. */
     private volatile @Nullable ReadBackVerifier readBack;
 
-    /** Held while {@link #readBack} is used, and never while a signer or the cluster is asked. Taken after {@link #lock}. */
+    /**
+     * Held while {@link #readBack} is used, and never while a signer or the cluster is asked. Taken after
+     * {@link #lock}.
+     */
     private final Lock reading = new ReentrantLock(true);
 
     /** The newest signed checkpoint, once the anchor was read. */
@@ -135,8 +138,8 @@ final class Checkpointer {
     }
 
     /**
-     * Chooses the key for the first blocks. They may include the retirement of a key before readers see it. That key must
-     * not sign them, because verifiers refuse its signatures on trees that end after its retirement.
+     * Chooses the key for the first blocks. They may include the retirement of a key before readers see it. That key
+     * must not sign them, because verifiers refuse its signatures on trees that end after its retirement.
      */
     private SigningKeySelector.SelectedKey choose(LedgerKeys visible, long blocks, @Nullable Checkpoint known)
             throws IOException {
@@ -305,7 +308,8 @@ final class Checkpointer {
     }
 
     /**
-     * Remembers a checkpoint that another node signed. From then on this node extends it, and signs with a key that it covers.
+     * Remembers a checkpoint that another node signed. From then on this node extends it, and signs with a key that it
+     * covers.
      *
      * @throws CannotSignException if it belongs to another ledger, or covers more than this database has
      */
@@ -338,7 +342,8 @@ final class Checkpointer {
     }
 
     /**
-     * Signs the tree of another node, if this database has the same blocks. They are read back first, as for every signature.
+     * Signs the tree of another node, if this database has the same blocks. They are read back first, as for every
+     * signature.
      *
      * @throws CannotSignException if nothing can be signed, or that tree contradicts this ledger
      */
@@ -366,7 +371,9 @@ final class Checkpointer {
         return Checkpoint.sign(chosen.key().key(), tree.treeSize(), tree.root(), confirmation, chosen.holder());
     }
 
-    /** Signs the hash of a part of an evidence file, with a checkpoint of this ledger. The anchor never gets that line. */
+    /**
+     * Signs the hash of a part of an evidence file, with a checkpoint of this ledger. The anchor never gets that line.
+     */
     Checkpoint seal(Checkpoint tree, Hash contents) throws IOException {
         requireExtends(tree);
         Checkpoint known = covering(tree.treeSize());
@@ -392,7 +399,9 @@ final class Checkpointer {
         return covering(blocks, false);
     }
 
-    /** @param shared whether to sign also what was written during the wait, for the callers that wait behind this one */
+    /**
+     * @param shared whether to sign also what was written during the wait, for the callers that wait behind this one
+     */
     private Checkpoint covering(long blocks, boolean shared) throws IOException {
         if (newest == null && replication != null) {
             replication.awaitKey();
@@ -489,8 +498,8 @@ final class Checkpointer {
     }
 
     /**
-     * Reads back a slice of the first blocks. After the last slice signs and returns a checkpoint; else returns null. The
-     * caller holds the lock.
+     * Reads back a slice of the first blocks. After the last slice signs and returns a checkpoint; else returns null.
+     * The caller holds the lock.
      */
     private @Nullable SignedCheckpoint step(long blocks) throws IOException {
         LedgerKeys keys = keys();

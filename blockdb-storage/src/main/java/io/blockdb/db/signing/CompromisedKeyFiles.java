@@ -21,8 +21,8 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * The files that carry thefts past a restore. {@code KEYID.stolen} is a key list with that one key, so every other key list
- * can be read in its place.
+ * The files that carry thefts past a restore. {@code KEYID.stolen} is a key list with that one key, so every other key
+ * list can be read in its place.
  *
  * <p>Threading: any thread; only one at a time may write.
  */
@@ -96,8 +96,8 @@ public final class CompromisedKeyFiles {
     }
 
     /**
-     * Stores a theft in the directory of its ledger. It waits there for the next write, because a write now could fork a
-     * restored ledger from those of surviving members.
+     * Stores a theft in the directory of its ledger. It waits there for the next write, because a write now could fork
+     * a restored ledger from those of surviving members.
      *
      * @throws DatabaseInUseException if its server runs
      */

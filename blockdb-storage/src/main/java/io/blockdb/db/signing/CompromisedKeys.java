@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The stolen keys of a ledger, according to its breaks, and where each of them ends.
  *
- * <p>A theft is reported for a retired key, with a tree of the ledger. But it outlives a restore. The ledger may then lack
- * that tree or the key, or have the key as active.
+ * <p>A theft is reported for a retired key, with a tree of the ledger. But it outlives a restore. The ledger may then
+ * lack that tree or the key, or have the key as active.
  *
  * <p>Threading: any thread.
  */
@@ -70,7 +70,10 @@ public final class CompromisedKeys {
         return Map.copyOf(ends);
     }
 
-    /** Verifiers take all ends for one history. So if the reported tree is lost, the key ends with the blocks that survived. */
+    /**
+     * Verifiers take all ends for one history. So if the reported tree is lost, the key ends with the blocks that
+     * survived.
+     */
     private long sizeInThisHistory(Break theft, List<Break> all) throws IOException {
         if (hasTree(theft.blocks(), theft.root())) {
             return theft.blocks();

@@ -22,11 +22,12 @@ import org.slf4j.LoggerFactory;
  * contains only hashes, so erasure does not touch it.
  *
  * <p>The cache is direct-mapped: a block's position follows from its first sequence, modulo the capacity, and a block
- * overwrites whatever was there. It therefore needs no heap. A block is stored as its {@link EntryTree}, followed by the
- * hashes of its entries.
+ * overwrites whatever was there. It therefore needs no heap. A block is stored as its {@link EntryTree}, followed by
+ * the hashes of its entries.
  *
- * <p>Nothing in the file is trusted. It has no header or checksum and is never synced, because the caller verifies each path
- * against a signed root. That one check detects bytes that are missing, stale, torn or corrupt. An I/O error is a cache miss.
+ * <p>Nothing in the file is trusted. It has no header or checksum and is never synced, because the caller verifies each
+ * path against a signed root. That one check detects bytes that are missing, stale, torn or corrupt. An I/O error is a
+ * cache miss.
  *
  * <p>Threading: any thread. A read-only database uses the file, but does not fill it.
  */

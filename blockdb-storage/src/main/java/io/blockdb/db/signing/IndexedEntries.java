@@ -18,8 +18,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Rebuilds the leaf of a ledger entry from the index, without reading its block.
  *
- * <p>It only handles a put whose value may be shown. System tables (which include the withheld ones), deletes, erased values
- * and every failure are left to the code in {@link ReceiptFactory} that reads the block, which applies the rules and reports the errors.
+ * <p>It only handles a put whose value may be shown. System tables (which include the withheld ones), deletes, erased
+ * values and every failure are left to the code in {@link ReceiptFactory} that reads the block, which applies the rules
+ * and reports the errors.
  *
  * <p>Threading: any thread.
  */

@@ -58,7 +58,9 @@ public final class KeyFiles {
     /** Null if these keys sign nothing. */
     private final @Nullable CompromisedKeys thefts;
 
-    /** The text that was read last, and its key. The file is read for each signature, but parsing takes a millisecond. */
+    /**
+     * The text that was read last, and its key. The file is read for each signature, but parsing takes a millisecond.
+     */
     private volatile Map.@Nullable Entry<String, SigningKey> parsed;
 
     /** The last result of {@link #verifierKey}. */

@@ -25,18 +25,19 @@ import org.jspecify.annotations.Nullable;
  * Changes the signing key.
  *
  * <ol>
- * <li>Write the new key to disk: a generated one, or use the one of the configured signer or file. A crash leaves the
- *   file, and the next rotation uses it.
- * <li>Commit its entry in {@code _keys}. The old key keeps signing. After a crash the next rotation continues here.
- * <li>Have the old key sign a checkpoint that covers this entry. This is the handover. Preparing a key ends here.
- * <li>Retire the old key with an entry. From then on the new key signs.
+ *   <li>Write the new key to disk: a generated one, or use the one of the configured signer or file. A crash leaves the
+ *       file, and the next rotation uses it.
+ *   <li>Commit its entry in {@code _keys}. The old key keeps signing. After a crash the next rotation continues here.
+ *   <li>Have the old key sign a checkpoint that covers this entry. This is the handover. Preparing a key ends here.
+ *   <li>Retire the old key with an entry. From then on the new key signs.
  * </ol>
  *
  * <p>If no key can sign any more, one batch adds the new key and retires the others, and verifiers must be given the
  * new key. If the anchor is unknown or belongs to another history, the new key starts a new anchor, and the old one is
  * kept beside it.
  *
- * <p>In a cluster, {@link KeyCensus} decides which keys are lost. Only an operator retires keys while no member can sign.
+ * <p>In a cluster, {@link KeyCensus} decides which keys are lost. Only an operator retires keys while no member can
+ * sign.
  *
  * <p>Threading: one thread at a time.
  */
@@ -145,8 +146,8 @@ final class KeyRotator {
     }
 
     /**
-     * The name for the successor of a key. Verifiers count the keys of one name as one signer, and both keys are active for
-     * a while. So the name stays, unless it is that of another member.
+     * The name for the successor of a key. Verifiers count the keys of one name as one signer, and both keys are active
+     * for a while. So the name stays, unless it is that of another member.
      */
     private String nameAfter(LedgerKey old) {
         return replication.get().otherNodes().contains(old.node()) ? node : old.node();
@@ -293,7 +294,9 @@ final class KeyRotator {
         return new KeyRotation(key, lost.stream().map(LedgerKey::key).toList(), null);
     }
 
-    /** The keys to retire if no member can sign. A new key signs without an introduction only if no older one is left. */
+    /**
+     * The keys to retire if no member can sign. A new key signs without an introduction only if no older one is left.
+     */
     private static List<LedgerKey> allActive(LedgerKeys keys, KeyCensus census) throws CannotSignException {
         if (!census.silent().isEmpty()) {
             throw new CannotSignException("nothing was changed, because a member that does not serve may have a key"

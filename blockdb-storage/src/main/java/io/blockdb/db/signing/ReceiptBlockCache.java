@@ -55,7 +55,8 @@ final class ReceiptBlockCache {
     }
 
     /**
-     * The block that contains a sequence. If it must be read from the ledger, this also fills the {@link EntryHashFile}.
+     * The block that contains a sequence. If it must be read from the ledger, this also fills the
+     * {@link EntryHashFile}.
      *
      * @throws IllegalArgumentException if the ledger has no such sequence
      */
@@ -87,7 +88,9 @@ final class ReceiptBlockCache {
         return kept;
     }
 
-    /** Takes over blocks that were just read back, and have no erasable value. Only a request moves one into the cache. */
+    /**
+     * Takes over blocks that were just read back, and have no erasable value. Only a request moves one into the cache.
+     */
     synchronized void offer(List<LedgerBlock> readBack) {
         offered.clear();
         offered.addAll(readBack);

@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
  * Creates receipts and consistency proofs from the ledger and its tree. Each receipt is checked in the same way as its
  * holder will do it. Only the signature is not checked again; that happened when the checkpoint was made.
  *
- * <p>If the caller knows an entry's key, the leaf comes from {@link IndexedEntries} and its path from the {@link EntryHashFile}.
- * Whenever that does not yield a valid proof, the block is read. Both ways give the same bytes.
+ * <p>If the caller knows an entry's key, the leaf comes from {@link IndexedEntries} and its path from the
+ * {@link EntryHashFile}. Whenever that does not yield a valid proof, the block is read. Both ways give the same bytes.
  *
  * <p>Threading: any thread, while others write.
  */
@@ -43,8 +43,8 @@ public final class ReceiptFactory {
     private final IndexedEntries indexed;
 
     /**
-     * The author of the last entry that a state proof read from its block. It is the guess for an entry without a summary, which the
-     * hash of the entry confirms or refutes. Many tables have one writer.
+     * The author of the last entry that a state proof read from its block. It is the guess for an entry without a
+     * summary, which the hash of the entry confirms or refutes. Many tables have one writer.
      */
     private volatile String likelyAuthor = "";
 
@@ -75,7 +75,10 @@ public final class ReceiptFactory {
         return fromBlock(blocks.of(sequence), sequence, covering, withValue);
     }
 
-    /** As {@link #of(long, Checkpoint)}, but usually faster. Table and key are only hints: wrong ones do not change the result. */
+    /**
+     * As {@link #of(long, Checkpoint)}, but usually faster. Table and key are only hints: wrong ones do not change the
+     * result.
+     */
     Receipt of(TableName table, byte[] key, long sequence, Checkpoint covering) throws IOException {
         checkOurs(covering);
         ReceiptBlockCache.CachedBlock kept = blocks.find(sequence);
@@ -187,7 +190,10 @@ public final class ReceiptFactory {
 
     /** Reads entries as a state proof shows them. For one thread. */
     public final class Entries {
-        /** After this many consecutive sequences, the list probably continues in the same block, so reading that pays off. */
+        /**
+         * After this many consecutive sequences, the list probably continues in the same block, so reading that pays
+         * off.
+         */
         private static final int CONSECUTIVE_BEFORE_BLOCK = 32;
 
         private @Nullable LedgerBlock last;

@@ -15,8 +15,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses the key that signs. A key must be active, allowed to sign, available, and not stolen. The configured signer or file
- * is preferred, but during a rotation the old key signs until it is retired. If there is no key, the exception
+ * Chooses the key that signs. A key must be active, allowed to sign, available, and not stolen. The configured signer
+ * or file is preferred, but during a rotation the old key signs until it is retired. If there is no key, the exception
  * explains the problem and the remedies. No signer is called here: what {@link KeyFiles#learn} has found counts.
  */
 final class SigningKeySelector {

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the header data of blocks by height or by sequence, and caches it. Parsing a block of a thousand entries takes
- * about ten times as long as finding the entry. A block with one author is one item of the cache, however large it is. Any other
- * block has an item for each run of 32 sequences, or of one author if it is packed.
+ * about ten times as long as finding the entry. A block with one author is one item of the cache, however large it is.
+ * Any other block has an item for each run of 32 sequences, or of one author if it is packed.
  *
  * <p>Threading: any thread. A published block never changes.
  */

@@ -22,8 +22,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The breaks of an open ledger: its entries in {@code _breaks}, and those that wait in the {@link BreaksFile}. Both count
- * alike. A break leaves the file only when its entry is synced, so a crash loses none.
+ * The breaks of an open ledger: its entries in {@code _breaks}, and those that wait in the {@link BreaksFile}. Both
+ * count alike. A break leaves the file only when its entry is synced, so a crash loses none.
  *
  * <p>Threading: any thread.
  */
@@ -98,7 +98,9 @@ public final class Breaks {
         access = server;
     }
 
-    /** The kind of break that describes a server with this setting. Null if there is nobody whom it could authenticate. */
+    /**
+     * The kind of break that describes a server with this setting. Null if there is nobody whom it could authenticate.
+     */
     public Break.@Nullable Kind accessOf(boolean authenticates) throws IOException {
         if (authenticates) {
             return Break.Kind.AUTHENTICATED;

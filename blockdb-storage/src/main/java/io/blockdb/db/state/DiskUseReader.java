@@ -20,7 +20,8 @@ import org.slf4j.LoggerFactory;
  * Computes {@link DiskUse}. The share of the values takes longer than reading file sizes, so it is kept until the
  * ledger has grown by a sixteenth. The rate of growth is kept for ten minutes.
  *
- * <p>The rate is the median of the eighths of a period. So an import or a load test, which fills few of them, is no rate.
+ * <p>The rate is the median of the eighths of a period. So an import or a load test, which fills few of them, is no
+ * rate.
  *
  * <p>Threading: any thread.
  */
@@ -28,7 +29,10 @@ final class DiskUseReader {
     private static final Logger LOG = LoggerFactory.getLogger(DiskUseReader.class);
     private static final long MICROS_PER_DAY = 24L * 60 * 60 * 1_000_000;
 
-    /** Growth is measured over each of these numbers of days, since many databases are filled once a day. The higher rate counts. */
+    /**
+     * Growth is measured over each of these numbers of days, since many databases are filled once a day. The higher
+     * rate counts.
+     */
     private static final int[] DAYS = {1, 8};
 
     /** The sizes of more files than this are kept for a while, because each check of health asks for them. */

@@ -14,8 +14,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Tells the operator when a new level or the first packed segment ends the way back to an earlier release.
  *
- * <p>A ledger does not record which release wrote to it last, but its first entry names the one that created it. That release and
- * every later one may have had the ledger, so each of them counts.
+ * <p>A ledger does not record which release wrote to it last, but its first entry names the one that created it. That
+ * release and every later one may have had the ledger, so each of them counts.
  *
  * <p>Threading: any thread.
  */

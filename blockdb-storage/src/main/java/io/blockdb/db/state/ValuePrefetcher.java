@@ -13,8 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the values that a {@link KeyCursor} will probably need next from the ledger, in batches. A second
- * cursor runs ahead to find their places. It only guesses: the first cursor decides what is shown, and reports failures.
+ * Reads the values that a {@link KeyCursor} will probably need next from the ledger, in batches. A second cursor runs
+ * ahead to find their places. It only guesses: the first cursor decides what is shown, and reports failures.
  *
  * <p>Threading: one thread at a time.
  */

@@ -97,7 +97,9 @@ public final class VisibilityTracker {
         waiting.clear();
     }
 
-    /** Notifies a listener after every publication, in the committing thread: the listener must neither block nor throw. */
+    /**
+     * Notifies a listener after every publication, in the committing thread: the listener must neither block nor throw.
+     */
     public void addListener(Runnable listener) {
         listeners.add(listener);
     }

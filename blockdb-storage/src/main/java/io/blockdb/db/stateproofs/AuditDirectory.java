@@ -15,11 +15,12 @@ import java.util.HexFormat;
 import java.util.Locale;
 
 /**
- * The temporary directory in which verify builds runs, and the room that it may take there. Runs have keys and hashes of
- * entries, but no values.
+ * The temporary directory in which verify builds runs, and the room that it may take there. Runs have keys and hashes
+ * of entries, but no values.
  *
  * <p>A database that is open for writing uses {@code index/}, because the system's directory is often small. The next
- * open deletes what a crash has left there. A reader changes no byte of the database, so it uses the system's directory.
+ * open deletes what a crash has left there. A reader changes no byte of the database, so it uses the system's
+ * directory.
  *
  * <p>Threading: {@link #room} from any thread, the rest from one.
  */

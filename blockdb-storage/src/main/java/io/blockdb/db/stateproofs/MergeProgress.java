@@ -20,8 +20,8 @@ final class MergeProgress {
     private static final long MEASURED_RECORDS = 50_000;
 
     /**
-     * The speed is an average over about this many records of all merges. The estimate is multiplied by the size of the largest
-     * run, so one short merge that waited for a core or a sync would otherwise stall the writers.
+     * The speed is an average over about this many records of all merges. The estimate is multiplied by the size of the
+     * largest run, so one short merge that waited for a core or a sync would otherwise stall the writers.
      */
     private static final double AVERAGED_RECORDS = 500_000;
 

@@ -27,7 +27,10 @@ final class RecordGroup {
     /** Nodes are numbered as in a binary heap: the root is 1, and the children of node n are 2n and 2n + 1. */
     private static final int ROOT = 1;
 
-    /** {@link #upperHashes} has the three levels below the root. In a full group, those are the subtrees of 16, 8 and 4 records. */
+    /**
+     * {@link #upperHashes} has the three levels below the root. In a full group, those are the subtrees of 16, 8 and 4
+     * records.
+     */
     private static final int UPPER_FIRST = 2;
 
     private static final int UPPER_END = 16;
@@ -82,7 +85,10 @@ final class RecordGroup {
         return records;
     }
 
-    /** The hashes of the largest subtrees. With them, the search for one key computes 4 hashes in this group instead of 57. */
+    /**
+     * The hashes of the largest subtrees. With them, the search for one key computes 4 hashes in this group instead of
+     * 57.
+     */
     byte[] upperHashes() {
         byte[] upper = new byte[(UPPER_END - UPPER_FIRST) * Hash.LENGTH];
         byte[] unused = subtreeHash(ROOT, 0, records.size(), upper);

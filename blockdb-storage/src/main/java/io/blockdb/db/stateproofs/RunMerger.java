@@ -26,8 +26,8 @@ import org.slf4j.LoggerFactory;
  * Makes the runs that the schedule asks for. It only merges: it looks up no key, and changes no run. A false root stays
  * in the ledger for ever, so each new run is read back, hashed again, and compared with the sum of its inputs.
  *
- * <p>Threading: one thread at a time. Large merges begin early, each in a thread of its own. {@link #stop} may be called
- * from any thread.
+ * <p>Threading: one thread at a time. Large merges begin early, each in a thread of its own. {@link #stop} may be
+ * called from any thread.
  */
 final class RunMerger {
     private static final Logger LOG = LoggerFactory.getLogger(RunMerger.class);
@@ -68,8 +68,8 @@ final class RunMerger {
 
     /**
      * @param memoryBytes a larger run gets a file
-     * @param tentative skips the read-back and allows vectorised hashing. Only for a caller that compares the runs with known roots,
-     *     discards them, and repeats its work without this flag before it reports a mismatch
+     * @param tentative skips the read-back and allows vectorised hashing. Only for a caller that compares the runs with
+     *     known roots, discards them, and repeats its work without this flag before it reports a mismatch
      */
     RunMerger(RunFiles files, LongSupplier memoryBytes, SpaceLimit freeSpace, boolean tentative) {
         this.tentative = tentative;

@@ -149,7 +149,10 @@ final class RunReader {
     @SuppressWarnings("ArrayRecordComponent") // Never compared.
     private record Frame(List<Leaf> records, byte @Nullable [] fork) {}
 
-    /** As {@link #frame}, on the way down from the top. A fork may come from the cache, and then {@link #following} does not move. */
+    /**
+     * As {@link #frame}, on the way down from the top. A fork may come from the cache, and then {@link #following} does
+     * not move.
+     */
     private Frame descendTo(StoredNode node) throws IOException {
         boolean expectsFork = node.size > RecordGroup.SIZE;
         SubtreeCache.Item cached = expectsFork ? run.cached(node.offset) : null;

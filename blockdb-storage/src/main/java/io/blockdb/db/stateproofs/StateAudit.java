@@ -35,11 +35,11 @@ import org.slf4j.LoggerFactory;
  * The part of verify that concerns proved tables. It builds their runs again in a temporary directory, and compares
  * every root that was ever written, and the stored runs. It names the first false root of each table.
  *
- * <p>One pass over the ledger feeds all tables. A root is written after the blocks that it covers, so the pass must know
- * of it earlier than it meets it. The index tells that, and must have been compared with the ledger before.
+ * <p>One pass over the ledger feeds all tables. A root is written after the blocks that it covers, so the pass must
+ * know of it earlier than it meets it. The index tells that, and must have been compared with the ledger before.
  *
- * <p>The first attempt is tentative: it does not read its temporary runs back, because a corrupt one cannot match a root. It could
- * however make a true root look false, so only a second attempt with all checks reports failures.
+ * <p>The first attempt is tentative: it does not read its temporary runs back, because a corrupt one cannot match a
+ * root. It could however make a true root look false, so only a second attempt with all checks reports failures.
  *
  * <p>Threading: one thread, for one run.
  */

@@ -6,9 +6,9 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Caches the subtree hashes of runs by the offset of their frame: the content of a fork, which saves a read, or the upper
- * hashes of a {@link RecordGroup}, which the run does not store. Only searches use it, and each of their proofs is verified
- * against the root. Merges and {@code verify} read the runs themselves.
+ * Caches the subtree hashes of runs by the offset of their frame: the content of a fork, which saves a read, or the
+ * upper hashes of a {@link RecordGroup}, which the run does not store. Only searches use it, and each of their proofs
+ * is verified against the root. Merges and {@code verify} read the runs themselves.
  *
  * <p>The cache is set-associative with round-robin replacement, so a hit writes nothing and takes no lock.
  *

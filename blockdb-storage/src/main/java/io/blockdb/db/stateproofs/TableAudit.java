@@ -159,7 +159,10 @@ final class TableAudit {
         return waitingBytes;
     }
 
-    /** Whether the waiting records complete a large run. Sorting them now leaves few small runs, which would be merged again. */
+    /**
+     * Whether the waiting records complete a large run. Sorting them now leaves few small runs, which would be merged
+     * again.
+     */
     boolean completesLargeRun() {
         return runSet.entries() % RunMerger.LARGE + waiting.size() >= RunMerger.LARGE;
     }

@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.function.LongConsumer;
 
 /**
- * Reads the entries of one table from the ledger, and adds them to a {@link RunSet}. It needs no value, so erasures do not
- * concern it.
+ * Reads the entries of one table from the ledger, and adds them to a {@link RunSet}. It needs no value, so erasures do
+ * not concern it.
  *
  * <p>Threading: one thread at a time.
  */

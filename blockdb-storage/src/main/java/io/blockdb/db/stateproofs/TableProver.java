@@ -73,7 +73,9 @@ final class TableProver {
     /** Until the first root, the sequence at which proofs were switched on; then 0. */
     private volatile long firstBuildEnd;
 
-    /** Held by a request until its confirmation is signed, so that those behind it share that. Taken before the lock. */
+    /**
+     * Held by a request until its confirmation is signed, so that those behind it share that. Taken before the lock.
+     */
     private final ReentrantLock confirming = new ReentrantLock(true);
 
     /** The most blocks that a request has needed. */
@@ -260,8 +262,8 @@ final class TableProver {
     }
 
     /**
-     * Moves the runs towards this many blocks, but no further than the next root. Returns whether they were not there yet.
-     * Call {@link #followReached} first.
+     * Moves the runs towards this many blocks, but no further than the next root. Returns whether they were not there
+     * yet. Call {@link #followReached} first.
      */
     private boolean step(long blocks) throws IOException {
         long stop = Math.min(blocks, roots.waitingBlocks());
@@ -292,8 +294,8 @@ final class TableProver {
     }
 
     /**
-     * Where the background work continues, as {@link TableScanner#next}; empty if there is nothing to do. It takes no lock, and
-     * reads no file.
+     * Where the background work continues, as {@link TableScanner#next}; empty if there is nothing to do. It takes no
+     * lock, and reads no file.
      *
      * @param sequence of the table's newest entry in {@code _state}
      * @param roundEnd the number of entries that the work is about
@@ -416,7 +418,10 @@ final class TableProver {
         }
     }
 
-    /** The last confirmation if it has a tail, unless this request must write the next root. The caller releases its runs. */
+    /**
+     * The last confirmation if it has a tail, unless this request must write the next root. The caller releases its
+     * runs.
+     */
     PageProver lastOrNext(long needed, Predicate<PageProver> hasTail) throws IOException {
         PageProver last = nanosUntilNextRoot() > 0 || confirming.isLocked() ? served(1) : null;
         if (last != null) {
@@ -501,8 +506,8 @@ final class TableProver {
     }
 
     /**
-     * Does the part of an attempt that needs {@link #lock}, and returns the rest. That may wait for a signer, which must
-     * not hold up the background work.
+     * Does the part of an attempt that needs {@link #lock}, and returns the rest. That may wait for a signer, which
+     * must not hold up the background work.
      *
      * @param waited the pause that the caller has just made, if any
      */

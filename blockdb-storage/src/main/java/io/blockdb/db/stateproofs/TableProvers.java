@@ -53,7 +53,8 @@ import org.slf4j.LoggerFactory;
 /**
  * The proved tables of an open database. They follow the ledger, so a write does nothing for them, and their failures
  * stop only proofs of state. Once a second, a duty moves those that have changed forward in one {@link SharedScan}. It
- * starts when the ledger reaches the level that has proved tables. Writers are slowed if it falls seconds behind ({@link Lag}).
+ * starts when the ledger reaches the level that has proved tables. Writers are slowed if it falls seconds behind
+ * ({@link Lag}).
  *
  * <p>Threading: any thread.
  */
@@ -101,17 +102,21 @@ public final class TableProvers implements AutoCloseable {
     private volatile boolean closed;
 
     /**
-     * {@link #tables} reflects the entries of {@code _state} before this sequence. Empty while the next round must list the
-     * tables again: at the start, after a failure, and after a table was found switched off. Only {@link #round} changes it.
+     * {@link #tables} reflects the entries of {@code _state} before this sequence. Empty while the next round must list
+     * the tables again: at the start, after a failure, and after a table was found switched off. Only {@link #round}
+     * changes it.
      */
     private volatile OptionalLong listedUntil = OptionalLong.empty();
 
-    /** For each proved table, the sequence of its newest entry in {@code _state} at the last listing. Only for {@link #round}. */
+    /**
+     * For each proved table, the sequence of its newest entry in {@code _state} at the last listing. Only for
+     * {@link #round}.
+     */
     private Map<TableName, Long> newestStateEntries = Map.of();
 
     /**
-     * Lets a round write roots until the ledger has grown far beyond the round's end. A root covers the present, so each
-     * table would then read the new part by itself. The first root always passes.
+     * Lets a round write roots until the ledger has grown far beyond the round's end. A root covers the present, so
+     * each table would then read the new part by itself. The first root always passes.
      */
     private final class RootQuota {
         private final long roundEnd;
@@ -393,7 +398,8 @@ public final class TableProvers implements AutoCloseable {
     }
 
     /**
-     * As {@code BlockDb.cosign}. A checkpoint with a confirmation or a count gets it only if this database says the same.
+     * As {@code BlockDb.cosign}. A checkpoint with a confirmation or a count gets it only if this database says the
+     * same.
      *
      * @throws CannotSignException if it does not
      */

@@ -121,8 +121,8 @@ final class TableRuns {
     }
 
     /**
-     * The runs after this many blocks; the caller releases them. Runs are never split, so the result is null if both the
-     * newest runs and the older ones have later entries.
+     * The runs after this many blocks; the caller releases them. Runs are never split, so the result is null if both
+     * the newest runs and the older ones have later entries.
      */
     @Nullable
     RunSet after(long blocks, @Nullable RunSet older) throws IOException {

@@ -26,8 +26,8 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers a get of one proved table with the last root and the entries since, where a page alone would wait for the next
- * root. Requests share the signed count and the receipts. It keeps no values.
+ * Answers a get of one proved table with the last root and the entries since, where a page alone would wait for the
+ * next root. Requests share the signed count and the receipts. It keeps no values.
  *
  * <p>Threading: any thread. One at a time extends the tail.
  */

@@ -19,8 +19,8 @@ import java.util.Map;
 /**
  * The part of verify that counts all totals again. It names one false entry of each table.
  *
- * <p>One pass over a table's index serves all its totals, and none builds on another. The index has the entries of a key
- * together, so the pass remembers no keys. The index must have been compared with the ledger before.
+ * <p>One pass over a table's index serves all its totals, and none builds on another. The index has the entries of a
+ * key together, so the pass remembers no keys. The index must have been compared with the ledger before.
  *
  * <p>Threading: one thread, for one run.
  */

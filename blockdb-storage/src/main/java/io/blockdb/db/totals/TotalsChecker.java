@@ -16,8 +16,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the totals at the bounds of a count that another member wants signed. One member alone can write totals. With too many
- * keys they would hide a correction, and the count of the writes would still be true.
+ * Checks the totals at the bounds of a count that another member wants signed. One member alone can write totals. With
+ * too many keys they would hide a correction, and the count of the writes would still be true.
  *
  * <p>Threading: any thread. One counts at a time.
  */

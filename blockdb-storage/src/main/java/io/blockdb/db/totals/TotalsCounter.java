@@ -14,8 +14,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts the totals of a table at one block, from those at an earlier one. It reads only the parts of the index that have
- * newer entries. The index keeps every entry for ever, so a count can pause while the index changes.
+ * Counts the totals of a table at one block, from those at an earlier one. It reads only the parts of the index that
+ * have newer entries. The index keeps every entry for ever, so a count can pause while the index changes.
  *
  * <p>Threading: one thread at a time.
  */

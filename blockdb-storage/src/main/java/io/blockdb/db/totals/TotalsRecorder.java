@@ -86,8 +86,8 @@ public final class TotalsRecorder {
     }
 
     /**
-     * The number of blocks that a question without an end covers. Totals add blocks themselves. Recent ones are left out, or
-     * each repetition of a question would need new totals.
+     * The number of blocks that a question without an end covers. Totals add blocks themselves. Recent ones are left
+     * out, or each repetition of a question would need new totals.
      */
     public long present(TableName table) throws IOException {
         var head = state.published();
@@ -107,12 +107,14 @@ public final class TotalsRecorder {
     }
 
     /**
-     * Finds or writes totals which show that a table has been idle until the ledger's newest block. They end just before that block,
-     * so that its time dates the proof. If they included it, their own block would, and an old copy would show today's date.
+     * Finds or writes totals which show that a table has been idle until the ledger's newest block. They end just
+     * before that block, so that its time dates the proof. If they included it, their own block would, and an old copy
+     * would show today's date.
      *
      * @param known the table has no entry from this block to before {@code end}
      * @param admin as for {@link #record}
-     * @return the number of blocks of the latest totals; {@code known} if there are no later ones, as while a long count is unfinished
+     * @return the number of blocks of the latest totals; {@code known} if there are no later ones, as while a long
+     *     count is unfinished
      */
     public long recordIdle(TableName table, long known, long end, boolean admin) throws IOException {
         long recorded = Math.max(known, newest(table, end).blocks());
@@ -167,7 +169,8 @@ public final class TotalsRecorder {
      *
      * @param start the first block of the period
      * @param end the block after its last one
-     * @param admin whether the caller administers the database. Others cannot raise the level of the rules, and have a limit
+     * @param admin whether the caller administers the database. Others cannot raise the level of the rules, and have a
+     *     limit
      * @return false if totals are missing, and cannot be written now
      * @throws CheckpointPendingException if the table is large. The next call continues the count
      */

@@ -35,8 +35,8 @@ import org.jspecify.annotations.Nullable;
  * Reads the whole index, the SSTables from the disk, and sums up its content for a comparison with the ledger. The
  * index must contain exactly the entries of the ledger. Uses a constant amount of memory.
  *
- * <p>In the background it reads one range of keys after another. A compaction replaces files, but moves no entry to another
- * key. So a later process can continue after the last range, with the files that it has.
+ * <p>In the background it reads one range of keys after another. A compaction replaces files, but moves no entry to
+ * another key. So a later process can continue after the last range, with the files that it has.
  *
  * <p>Threading: one thread at a time. The threads of the {@link AuditPool} read the SSTables.
  */

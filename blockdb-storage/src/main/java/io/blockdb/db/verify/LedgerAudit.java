@@ -224,7 +224,9 @@ final class LedgerAudit implements ChainAudit.Findings {
         return chain.endsUnreadable();
     }
 
-    /** Height of the block with the damage given to {@link #locate}; if no block has it, the height after the last one. */
+    /**
+     * Height of the block with the damage given to {@link #locate}; if no block has it, the height after the last one.
+     */
     long heightOfKnown() {
         return heightOfKnown < 0 ? end().blocks() : heightOfKnown;
     }

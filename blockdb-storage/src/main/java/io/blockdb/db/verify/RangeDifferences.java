@@ -6,8 +6,9 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Compares two sets of entries within some spans of sequences, in any order. It cuts the spans into ranges, and keeps for each the
- * difference of the sums of the {@link EntryHash}es. So a second comparison needs only the ranges that differ, and cuts them finer.
+ * Compares two sets of entries within some spans of sequences, in any order. It cuts the spans into ranges, and keeps
+ * for each the difference of the sums of the {@link EntryHash}es. So a second comparison needs only the ranges that
+ * differ, and cuts them finer.
  *
  * <p>Threading: one thread at a time.
  */

@@ -41,7 +41,8 @@ final class RootsAudit {
     /**
      * @param files the files of the ledger tree, or null to skip them
      * @param fromGenesis whether the verification has begun with block 0
-     * @param state says where it continues. The claims of fewer blocks were compared then, or are newer than its beginning
+     * @param state says where it continues. The claims of fewer blocks were compared then, or are newer than its
+     *     beginning
      */
     RootsAudit(
             CorruptionCollector damages,

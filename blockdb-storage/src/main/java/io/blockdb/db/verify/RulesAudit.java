@@ -26,11 +26,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Checks the blocks of a ledger, in order, against the rules of {@code apply} that depend on system tables: level,
- * keys, tables and their policies, principals and credentials, retention rules and holds. Each entry is checked against the state before it.
- * Erasures are collected for {@link ErasureCheck}.
+ * keys, tables and their policies, principals and credentials, retention rules and holds. Each entry is checked against
+ * the state before it. Erasures are collected for {@link ErasureCheck}.
  *
- * <p>Not checked here: whether a write-once key has only one entry ({@link UniqueKeyAudit}), and rules that depend on the
- * newest revision of a versioned key.
+ * <p>Not checked here: whether a write-once key has only one entry ({@link UniqueKeyAudit}), and rules that depend on
+ * the newest revision of a versioned key.
  *
  * <p>Threading: one thread at a time. Memory grows with the number of tables and keys.
  */

@@ -38,8 +38,8 @@ import org.slf4j.LoggerFactory;
  *   then:         for each set of sequences, chunks of its pages and an empty chunk
  * </pre>
  *
- * <p>The owner is the path of the data directory, the point after the last checked block, and the header of its segment,
- * which has a random nonce. So the file is of no use in a copy, or beside the ledger of another member.
+ * <p>The owner is the path of the data directory, the point after the last checked block, and the header of its
+ * segment, which has a random nonce. So the file is of no use in a copy, or beside the ledger of another member.
  *
  * <p>Threading: one thread at a time.
  */

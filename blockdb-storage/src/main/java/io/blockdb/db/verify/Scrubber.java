@@ -24,8 +24,9 @@ import org.slf4j.LoggerFactory;
  * Verifies an open database continuously in the background, at a low speed. This finds damage on the disk while there
  * may still be a good copy. The findings are logged and shown in {@code Stats}.
  *
- * <p>A round over a large ledger takes longer than a server runs. So it saves its state now and then ({@link ScrubFile}),
- * and the next process continues from there. It saves nothing after it has found damage, so the next process finds that too.
+ * <p>A round over a large ledger takes longer than a server runs. So it saves its state now and then
+ * ({@link ScrubFile}), and the next process continues from there. It saves nothing after it has found damage, so the
+ * next process finds that too.
  *
  * <p>Threading: its duty's thread, and another one that checks blocks; {@link #state} from any thread.
  */

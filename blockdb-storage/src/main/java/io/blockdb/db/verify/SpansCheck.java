@@ -12,8 +12,8 @@ import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks that {@code index/SPANS} hides no entry. Indexes of fields, proofs and retention would skip it. The entries come from
- * the index, which is compared with the ledger.
+ * Checks that {@code index/SPANS} hides no entry. Indexes of fields, proofs and retention would skip it. The entries
+ * come from the index, which is compared with the ledger.
  *
  * <p>Threading: any thread.
  */

@@ -16,8 +16,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds a put that a unique index should have refused. Reads the index, where the puts with the same claim are adjacent.
- * The index must have been compared with the ledger before.
+ * Finds a put that a unique index should have refused. Reads the index, where the puts with the same claim are
+ * adjacent. The index must have been compared with the ledger before.
  *
  * <p>Threading: one thread at a time.
  */

@@ -49,8 +49,8 @@ import org.jspecify.annotations.Nullable;
  * recorded checkpoints ({@link RootsAudit}), the small files ({@link FilesAudit}), and whether the index matches the
  * ledger exactly ({@link IndexComparison}). Continues after damage and reports all of it.
  *
- * <p>If others write at the same time, also in other processes, it verifies the ledger and the index as they were at the
- * beginning.
+ * <p>If others write at the same time, also in other processes, it verifies the ledger and the index as they were at
+ * the beginning.
  *
  * <p>Threading: any thread. Each verification needs a new object.
  */
@@ -134,8 +134,9 @@ public final class Verifier {
     }
 
     /**
-     * Makes the verification use one thread of low priority, with a speed limited by {@code slow}. The database must be open
-     * for writing, and the scope whole. A round that continues also checks the blocks that were added since it began.
+     * Makes the verification use one thread of low priority, with a speed limited by {@code slow}. The database must be
+     * open for writing, and the scope whole. A round that continues also checks the blocks that were added since it
+     * began.
      */
     Verifier inBackground(ReadThrottle slow, ScrubRound scrubbing) {
         throttle = slow;

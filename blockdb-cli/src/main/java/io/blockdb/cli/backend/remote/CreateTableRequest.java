@@ -17,8 +17,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The request that creates a table. A server of 0.3.0 applies another {@code erase_after} or rule to a table that exists. So the
- * request leaves these out, and reports them as a newer server would.
+ * The request that creates a table. A server of 0.3.0 applies another {@code erase_after} or rule to a table that
+ * exists. So the request leaves these out, and reports them as a newer server would.
  */
 final class CreateTableRequest {
     private final List<Operation> sent = new ArrayList<>();

@@ -22,7 +22,10 @@ public record RemotePeriods(RemoteDatabase server) {
     /** The smallest key, in base64. No record lies between it and itself. */
     private static final String KEY = "AA==";
 
-    /** Asks all shards to record the present totals of a proved table, as far as the server and the caller's rights allow. */
+    /**
+     * Asks all shards to record the present totals of a proved table, as far as the server and the caller's rights
+     * allow.
+     */
     public void recordTotals(TableName table) throws IOException {
         ReadPoint now = ReadPoint.NOW.cut(server.now().cut());
         byte[] unused = evidence(table, now, now, Map.of(), true);

@@ -32,8 +32,8 @@ import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries requests over the client's sockets, because {@code java.net.http} takes half a second to load. It waits in the
- * thread that calls it. It follows no redirect, because a token is for one server, and it uses no proxy.
+ * Carries requests over the client's sockets, because {@code java.net.http} takes half a second to load. It waits in
+ * the thread that calls it. It follows no redirect, because a token is for one server, and it uses no proxy.
  *
  * <p>Threading: any thread.
  */

@@ -38,8 +38,9 @@ import java.util.stream.IntStream;
 /**
  * Writes batches in order, each only after the one before it, and lets them share their syncs.
  *
- * <p>All batches are handed in at once. Each has the condition that the last put of its predecessor has the sequence that
- * it gets if nobody else writes. So a refusal, another writer or a change of the order ends the chain, and leaves no hole.
+ * <p>All batches are handed in at once. Each has the condition that the last put of its predecessor has the sequence
+ * that it gets if nobody else writes. So a refusal, another writer or a change of the order ends the chain, and leaves
+ * no hole.
  *
  * <p>Threading: any thread.
  */

@@ -8,9 +8,9 @@ import java.util.function.LongSupplier;
 /**
  * Runs tasks in batches, for work in which the first task of a batch pays for the others.
  *
- * <p>Callers that repeat their calls tend to split into two halves that take turns, and each half pays. So a batch waits
- * until the queue is as long as it was during the last batch. It waits no longer than that batch took, counted from its
- * end. A caller that stays alone never waits.
+ * <p>Callers that repeat their calls tend to split into two halves that take turns, and each half pays. So a batch
+ * waits until the queue is as long as it was during the last batch. It waits no longer than that batch took, counted
+ * from its end. A caller that stays alone never waits.
  *
  * <p>Threading: any thread. This object's lock guards all fields.
  */

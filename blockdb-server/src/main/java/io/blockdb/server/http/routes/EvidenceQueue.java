@@ -34,11 +34,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes the evidence that goes into the answer to a write. One thread serves the committed writes in turn. The checkpoint
- * that it signs for the first one covers all that wait, so they need neither a thread nor a signature of their own.
+ * Makes the evidence that goes into the answer to a write. One thread serves the committed writes in turn. The
+ * checkpoint that it signs for the first one covers all that wait, so they need neither a thread nor a signature of
+ * their own.
  *
- * <p>The write is done, so nothing here fails its request. Without evidence the client asks {@code ledger/written}, which
- * also tells it what is wrong.
+ * <p>The write is done, so nothing here fails its request. Without evidence the client asks {@code ledger/written},
+ * which also tells it what is wrong.
  *
  * <p>Threading: any thread.
  */

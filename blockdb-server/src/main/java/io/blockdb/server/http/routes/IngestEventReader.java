@@ -46,7 +46,9 @@ final class IngestEventReader {
     /** What an event takes beside its key and its text, as a length of a body. */
     private static final int EVENT_BYTES = 64;
 
-    /** The parser keeps an event's names to find duplicates. As a length of a body, they take this multiple of its text. */
+    /**
+     * The parser keeps an event's names to find duplicates. As a length of a body, they take this multiple of its text.
+     */
     private static final int NAMES_FACTOR = 3;
 
     /** The same for the most names that {@link ObjectParser#BOUNDED} accepts. */

@@ -45,8 +45,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes events from log shippers. They repeat a request after 429 and 5xx, and drop it after any other 4xx. So a failure
- * that may pass never has such a status.
+ * Takes events from log shippers. They repeat a request after 429 and 5xx, and drop it after any other 4xx. So a
+ * failure that may pass never has such a status.
  *
  * <p>Threading: any thread.
  *
@@ -211,8 +211,8 @@ record IngestResource(Executor answers, ServerConfig config, Duration timeout, M
     }
 
     /**
-     * Makes sure that tables are write-once for good. A new one is created, because somebody could otherwise create it as
-     * versioned before the first event arrives.
+     * Makes sure that tables are write-once for good. A new one is created, because somebody could otherwise create it
+     * as versioned before the first event arrives.
      */
     private static void makeWriteOnce(GuardedStore store, List<TableName> tables) throws IOException {
         List<TableName> unknown = new ArrayList<>();

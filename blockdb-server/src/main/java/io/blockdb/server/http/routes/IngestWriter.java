@@ -148,7 +148,10 @@ final class IngestWriter {
         return compare(rest);
     }
 
-    /** The problem of an event that a rule or a unique index refuses. For an index, the engine describes only the first one. */
+    /**
+     * The problem of an event that a rule or a unique index refuses. For an index, the engine describes only the first
+     * one.
+     */
     private static HttpProblem broken(RefusedException refusal, int operation) {
         return new HttpProblem(
                         ErrorCode.of(refusal) == ErrorCode.INVALID

@@ -30,8 +30,8 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * Serves proofs: receipts, checkpoints, consistency proofs, keys, and the bundles of transactions. LEDGER.md defines their
- * formats. They can be checked without the server.
+ * Serves proofs: receipts, checkpoints, consistency proofs, keys, and the bundles of transactions. LEDGER.md defines
+ * their formats. They can be checked without the server.
  *
  * <p>Threading: any thread.
  */

@@ -142,8 +142,8 @@ record ScanResource(LedgerResolver targets, SnapshotRead reading, ProofService p
     }
 
     /**
-     * As {@link #list}, with the receipt of each key. The {@link ProofService} applies permissions and the read audit log to each
-     * receipt, exactly as if it had been requested by itself.
+     * As {@link #list}, with the receipt of each key. The {@link ProofService} applies permissions and the read audit
+     * log to each receipt, exactly as if it had been requested by itself.
      */
     private byte @Nullable [] listWithReceipts(
             Context ctx, LedgerTarget target, JsonGenerator json, ScanCursor entries, StoreScan scan)

@@ -32,8 +32,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads at the moment that a request asks for, with {@code consistency}, {@code at} and {@code cursor}. All pages of a
- * listing show the moment at which it began: its cursor holds the cut and a position, so any member can continue it. Of an
- * {@code untrusted_cursor} only the position counts, and the request names the moment.
+ * listing show the moment at which it began: its cursor holds the cut and a position, so any member can continue it. Of
+ * an {@code untrusted_cursor} only the position counts, and the request names the moment.
  *
  * <p>Threading: any thread. No thread waits for the cluster.
  */

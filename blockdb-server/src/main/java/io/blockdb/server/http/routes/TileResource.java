@@ -13,8 +13,8 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Serves each ledger as a tiled log (C2SP tlog-tiles). Hashes need the same right as a consistency proof, and headers the
- * same as the list of blocks.
+ * Serves each ledger as a tiled log (C2SP tlog-tiles). Hashes need the same right as a consistency proof, and headers
+ * the same as the list of blocks.
  *
  * <p>Threading: any thread.
  */

@@ -123,7 +123,9 @@ final class TransactionResource {
                 });
     }
 
-    /** Has the member answer that has the transaction. That member does not see the credential, so it is confirmed here. */
+    /**
+     * Has the member answer that has the transaction. That member does not see the credential, so it is confirmed here.
+     */
     private CompletableFuture<Answer> route(AccessGuard guard, String source, TransactionCall call) {
         boolean ofLeader = call.action() == Action.BEGIN || call.action() == Action.LOCKS;
         String holder = ofLeader ? node.leaderId() : OpenTransactions.holder(call.id());

@@ -18,8 +18,8 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * This server as a witness for other logs (C2SP tlog-witness), and the keys by which witnesses know its own. The protocol
- * has no credentials: a log is known by its signature.
+ * This server as a witness for other logs (C2SP tlog-witness), and the keys by which witnesses know its own. The
+ * protocol has no credentials: a log is known by its signature.
  *
  * <p>Threading: any thread.
  */

@@ -237,7 +237,9 @@ record WriteResource(
         return id;
     }
 
-    /** Adds what the client needs to know about a failed write: the key, or the operation whose condition does not hold. */
+    /**
+     * Adds what the client needs to know about a failed write: the key, or the operation whose condition does not hold.
+     */
     private Throwable explained(Context ctx, Throwable failure, List<Write> writes) {
         if (failure instanceof DuplicateKeyException && writes.size() == 1) {
             return new HttpProblem(
@@ -261,8 +263,8 @@ record WriteResource(
     }
 
     /**
-     * Whether all tables are write-once, so that repeating the write has no further effect. A condition that held may fail
-     * the second time, because of the write itself.
+     * Whether all tables are write-once, so that repeating the write has no further effect. A condition that held may
+     * fail the second time, because of the write itself.
      */
     private static boolean isWriteOnce(GuardedStore store, List<Write> writes, boolean ifUnknown) {
         try {

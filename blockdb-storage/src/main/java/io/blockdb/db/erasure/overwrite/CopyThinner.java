@@ -15,15 +15,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Thins a ledger while it receives the blocks of another one: those of a member, or of a backup. An erased value arrives
- * as zeros of its full length, and the entry that erases it may come years of blocks later. So the copy would need room
- * for every value that was ever erased.
+ * Thins a ledger while it receives the blocks of another one: those of a member, or of a backup. An erased value
+ * arrives as zeros of its full length, and the entry that erases it may come years of blocks later. So the copy would
+ * need room for every value that was ever erased.
  *
  * <p>The thread that copies does the work, so the copy cannot run ahead of it. It thins each segment when the next one
  * begins. In a small ledger a whole segment would be most of the space, so it also seals a segment early.
  *
- * <p>Crashes: {@link ErasedSpace} is saved at the first erased value of each segment. The next copy measures the last two
- * segments if they have a number there.
+ * <p>Crashes: {@link ErasedSpace} is saved at the first erased value of each segment. The next copy measures the last
+ * two segments if they have a number there.
  *
  * <p>Threading: any thread that does not hold the commit lock.
  */

@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ErasureQueue {
     /**
-     * The most erasures that are carried out together. Each takes about 50 bytes of the heap meanwhile. A large index of
-     * fields is rewritten almost whole for any step, so small steps would fall behind.
+     * The most erasures that are carried out together. Each takes about 50 bytes of the heap meanwhile. A large index
+     * of fields is rewritten almost whole for any step, so small steps would fall behind.
      */
     public static final int STEP_MAX =
             (int) Math.min(1 << 18, Runtime.getRuntime().maxMemory() >> 10);
@@ -103,7 +103,9 @@ public final class ErasureQueue {
         return overwriteLock;
     }
 
-    /** Adds a listener that is called after values were overwritten, in this process or by the writer that it follows. */
+    /**
+     * Adds a listener that is called after values were overwritten, in this process or by the writer that it follows.
+     */
     public void onOverwrite(Runnable listener) {
         onOverwrite.add(listener);
     }
@@ -143,9 +145,9 @@ public final class ErasureQueue {
     }
 
     /**
-     * Records that the caller publishes the entries below {@code entries}, if it may. It may not while one of them has no
-     * value and none of them erases it. A point between two such pairs may be refused too, but never the end of what was
-     * applied.
+     * Records that the caller publishes the entries below {@code entries}, if it may. It may not while one of them has
+     * no value and none of them erases it. A point between two such pairs may be refused too, but never the end of what
+     * was applied.
      *
      * @return false if the entries must stay invisible. Nothing has changed then
      */

@@ -17,11 +17,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replaces a segment by a thin file, or a packed one by a shorter packed file, if that frees enough.
- * The caller decides when. It drops only zeros, so it changes no block and explains no missing value.
+ * Replaces a segment by a thin file, or a packed one by a shorter packed file, if that frees enough. The caller decides
+ * when. It drops only zeros, so it changes no block and explains no missing value.
  *
- * <p>A segment is replaced only after its successor is synced, because recovery writes the seal of the last segment again
- * in place.
+ * <p>A segment is replaced only after its successor is synced, because recovery writes the seal of the last segment
+ * again in place.
  *
  * <p>Threading: any thread that does not hold the commit lock; one segment at a time.
  */

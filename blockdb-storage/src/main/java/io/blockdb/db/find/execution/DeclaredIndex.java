@@ -66,7 +66,9 @@ final class DeclaredIndex {
         return new IndexKeys(fields, entry.unique(), done -> {});
     }
 
-    /** Held while entries are added. A unique index has its own lock, because writes wait for it. The others share one. */
+    /**
+     * Held while entries are added. A unique index has its own lock, because writes wait for it. The others share one.
+     */
     Lock adding() {
         return adding;
     }

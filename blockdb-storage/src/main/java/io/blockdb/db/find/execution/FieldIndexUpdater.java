@@ -20,7 +20,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
 
 /**
- * Adds the entries of the ledger to the declared indexes, for the background thread, for searches and for the committer.
+ * Adds the entries of the ledger to the declared indexes, for the background thread, for searches and for the
+ * committer.
  *
  * <p>Threading: any thread. It takes {@link DeclaredIndex#adding}.
  */
@@ -28,7 +29,10 @@ final class FieldIndexUpdater {
     /** For those who add entries, however long it takes. */
     static final IntConsumer PATIENT = done -> {};
 
-    /** The most entries that a search adds to an index that is being built. With more, the search reads the table instead. */
+    /**
+     * The most entries that a search adds to an index that is being built. With more, the search reads the table
+     * instead.
+     */
     private static final long ADDED_BY_SEARCH_MAX = 200_000;
 
     private final LedgerState state;
@@ -52,8 +56,8 @@ final class FieldIndexUpdater {
     }
 
     /**
-     * Adds some of what an index lacks of the first entries. Returns false if it lacks nothing, if it is closed, or if a
-     * reader has no more memory.
+     * Adds some of what an index lacks of the first entries. Returns false if it lacks nothing, if it is closed, or if
+     * a reader has no more memory.
      *
      * @param work as for a {@link FieldIndexUpdate}
      */
@@ -117,7 +121,9 @@ final class FieldIndexUpdater {
                 || lag.measureWhetherShort();
     }
 
-    /** Adds all that an index lacks of the first entries. Returns false if it is closed, or a reader has no more memory. */
+    /**
+     * Adds all that an index lacks of the first entries. Returns false if it is closed, or a reader has no more memory.
+     */
     boolean addAll(DeclaredIndex index, long entries, IntConsumer work) throws IOException {
         while (add(index, entries, work)) {
             // Each step adds a part.

@@ -189,8 +189,9 @@ public final class FieldIndexVerifier {
     }
 
     /**
-     * Compares some indexes with the ledger, which is read once for all of them. A value that is erased between the two reads
-     * makes them differ, and retention erases all the time. So the next attempt compares only the ranges with such values.
+     * Compares some indexes with the ledger, which is read once for all of them. A value that is erased between the two
+     * reads makes them differ, and retention erases all the time. So the next attempt compares only the ranges with
+     * such values.
      *
      * @param sequences of their declarations
      * @return those that have changed meanwhile, and must be compared again

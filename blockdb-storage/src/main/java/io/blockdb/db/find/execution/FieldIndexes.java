@@ -49,9 +49,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The declared indexes of an open database. They follow the ledger: a background thread reads what was written and adds
- * it to all of them in one {@link SharedScan}, and a search first adds what it lacks. So writes do nothing for them, and a new index is built in the same way as
- * an old one is kept up to date. Only a write to a table with a unique index waits for that index ({@link
- * UniqueLookup}). Writers are slowed if the indexes fall seconds behind ({@link Lag}).
+ * it to all of them in one {@link SharedScan}, and a search first adds what it lacks. So writes do nothing for them,
+ * and a new index is built in the same way as an old one is kept up to date. Only a write to a table with a unique
+ * index waits for that index ({@link UniqueLookup}). Writers are slowed if the indexes fall seconds behind
+ * ({@link Lag}).
  *
  * <p>Threading: any thread. Locks are taken in this order: the commit lock, this object, {@link DeclaredIndex#adding}.
  */
@@ -212,7 +213,10 @@ public final class FieldIndexes implements AutoCloseable {
                 || cause instanceof NoSuchFileException;
     }
 
-    /** Flushes or compacts an index that has changed, or whose share of the memory has shrunk. Returns whether there was something to do. */
+    /**
+     * Flushes or compacts an index that has changed, or whose share of the memory has shrunk. Returns whether there was
+     * something to do.
+     */
     private boolean maintain(DeclaredIndex index, boolean busy) throws IOException {
         if (!index.takeChanged() && !index.index().exceedsItsShare()) {
             return false;

@@ -12,33 +12,38 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Uses the newest signed checkpoint as evidence of where the ledger ends. Only the anchor in the data directory counts:
- * the second anchor may be newer than a data directory that was restored from a backup.
+ * Gives crash recovery a lower bound for the ledger's length: the tree size of the checkpoint in {@code keys/ANCHOR}.
+ * Blocks are synced before they are signed, so a shorter ledger is corrupt. The second anchor file, outside the data
+ * directory, is ignored, because it may be newer than a data directory that was restored from a backup.
  *
- * <p>The signature is checked with the available keys before a ledger is called damaged because of it. If the directory
- * contains none of the keys that signed the checkpoint, as in a copy without keys, the checkpoint is believed.
+ * <p>Before the checkpoint is used to declare a ledger corrupt, its signature is verified with the keys in the data
+ * directory. If none of those keys signed it, as in a copy without private keys, it is trusted unverified.
  *
- * <p>Threading: the thread that opens the database.
+ * <p>Threading: confined to the thread that opens the database.
  */
 public final class AnchorEvidence implements SignedEvidence {
     private final FileSystem fileSystem;
     private final DataDirectory directory;
-    private final LocalAnchor memory;
+    private final LocalAnchor anchor;
     private final KeyFiles files;
     private final List<String> notes;
 
-    /** @param notes receives the reason if the checkpoint was not used */
+    /**
+     * Creates the evidence for the database in a directory.
+     *
+     * @param notes receives a recovery note with the reason if the checkpoint is ignored
+     */
     public AnchorEvidence(DataDirectory directory, Options options, List<String> notes) {
         this.fileSystem = options.environment().fileSystem();
         this.directory = directory;
-        this.memory = LocalAnchor.of(directory, options);
+        this.anchor = LocalAnchor.of(directory, options);
         this.files = KeyFiles.of(directory, options);
         this.notes = notes;
     }
 
     @Override
     public long beyond(long blocks) throws IOException {
-        if (memory.statedSize() <= blocks) {
+        if (anchor.statedSize() <= blocks) {
             return 0;
         }
         Checkpoint signed = AnchorFormat.readUnverified(fileSystem, directory.keys());

@@ -15,10 +15,11 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes one anchor file, and syncs it. The first signature gets a plain note, because a single command signs no more.
- * The second creates {@link AnchorSlots}, and each later one overwrites a slot.
+ * Writes and syncs one local anchor file, which stores the newest signed checkpoint. The first checkpoint is written as
+ * a plain signed note, because a one-shot command signs no more. The second converts the file to the two-slot format of
+ * {@link AnchorSlots}, and each later one overwrites the older slot in place, which takes one fsync instead of two.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class AnchorWriter {
     private static final int NO_SLOT = -1;
@@ -26,22 +27,31 @@ final class AnchorWriter {
     private final FileSystem fileSystem;
     private final Path file;
 
-    /** The slot to overwrite next. There is none after a failure, which leaves the content of the disk unknown. */
+    /**
+     * The slot to overwrite next: 0 or 1. {@link #NO_SLOT} if the whole file must be replaced, because this object has
+     * not written slots to it, or because a failed write has left its content unknown.
+     */
     private int olderSlot = NO_SLOT;
 
-    /** The last note of {@link #recordNew}; null if the file was replaced since. */
-    private byte @Nullable [] signed;
+    /**
+     * The last note that {@link #recordNew} wrote; null if there is none, or if another method has replaced the file
+     * since.
+     */
+    private byte @Nullable [] lastNote;
 
     AnchorWriter(FileSystem fileSystem, Path file) {
         this.fileSystem = fileSystem;
         this.file = file;
     }
 
-    /** Records a note that was just signed. Its tree is larger than all that were recorded. */
+    /**
+     * Durably writes a checkpoint that was just signed. Its tree must be larger than that of every checkpoint written
+     * before.
+     */
     synchronized void recordNew(byte[] note) throws IOException {
         int slot = olderSlot;
         olderSlot = NO_SLOT;
-        if (signed == null || note.length > AnchorSlots.NOTE_MAX) {
+        if (lastNote == null || note.length > AnchorSlots.NOTE_MAX) {
             write(note, false);
         } else if (slot != NO_SLOT && overwrite(slot, note)) {
             olderSlot = 1 - slot;
@@ -49,10 +59,13 @@ final class AnchorWriter {
             write(AnchorSlots.encode(note, AnchorSlots.LENGTH), false);
             olderSlot = 0;
         }
-        signed = note;
+        lastNote = note;
     }
 
-    /** Opens the file by its name each time. Returns false if somebody has removed, replaced or protected it. */
+    /**
+     * Overwrites one slot with the note, and syncs it. The file is reopened for each call, to notice external changes.
+     * Returns false, without writing, if the file is missing, write-protected or of the wrong length.
+     */
     private boolean overwrite(int slot, byte[] note) throws IOException {
         try (WritableFile out = fileSystem.openForWriting(file)) {
             if (out.size() != AnchorSlots.LENGTH) {
@@ -67,7 +80,10 @@ final class AnchorWriter {
         }
     }
 
-    /** Makes the file this plain note, unless it is. Slots that a crash has left may hold it only once, or unsynced. */
+    /**
+     * Replaces the file with a plain note, unless it has exactly these bytes already. A file with slots is replaced
+     * even if it contains the note, because after a crash the note may be unsynced or in only one page.
+     */
     synchronized void recordPlain(byte[] note) throws IOException {
         boolean sameNote;
         try {
@@ -79,35 +95,43 @@ final class AnchorWriter {
         } catch (NoSuchFileException | MalformedException e) {
             sameNote = false;
         }
-        forget();
+        resetState();
         write(note, sameNote);
     }
 
-    /** Gives the file any content. */
+    /** Atomically replaces the file's content with arbitrary bytes. */
     synchronized void replace(byte[] bytes) throws IOException {
-        forget();
+        resetState();
         write(bytes, false);
     }
 
-    /** Whether the file has the length of {@link AnchorSlots}. */
+    /** Returns whether the file is in the two-slot format, judging only by its length. */
     boolean hasSlots() throws IOException {
         return fileSystem.exists(file) && fileSystem.size(file) == AnchorSlots.LENGTH;
     }
 
-    /** Replaces the slots that this object has written by a plain note. */
+    /**
+     * Converts the file back to a plain note if this object has written slots to it. Slots from an earlier process are
+     * left alone.
+     */
     synchronized void leavePlain() throws IOException {
-        byte[] note = signed;
+        byte[] note = lastNote;
         if (note != null && hasSlots()) {
             recordPlain(note);
         }
     }
 
-    private void forget() {
+    private void resetState() {
         olderSlot = NO_SLOT;
-        signed = null;
+        lastNote = null;
     }
 
-    /** @param keepTime whether the file keeps its time, which users see as that of the last signature */
+    /**
+     * Atomically replaces the file, and syncs it.
+     *
+     * @param keepTime whether to preserve the modification time, which is shown to users as the time of the last
+     *     signature
+     */
     private void write(byte[] bytes, boolean keepTime) throws IOException {
         String name = String.valueOf(file.getFileName());
         Path directory = file.getParent() != null

@@ -13,17 +13,19 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads new blocks back between two checkpoints, so that a receipt finds little left to read. It signs nothing. So it
- * goes on while a signer or the cluster does not answer, and its lag is local work.
+ * A background task that runs read-back verification between checkpoints, so that a receipt request finds few blocks
+ * left to verify. It signs nothing, and so continues while an external signer or the cluster is unavailable. Its lag
+ * therefore measures only local work, and is safe to use for backpressure on writers.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class BackgroundReadBack {
-    /** This many bytes are left to the next signature. */
-    private static final long UNREAD_BYTES = 48 << 20;
+    /** The backlog, in bytes, up to which this task stays idle and leaves the verification to the next checkpoint. */
+    private static final long IDLE_BACKLOG_BYTES = 48 << 20;
 
     /**
-     * A burst of writes has the processors to itself for this long. Reading it back takes less time than writing it.
+     * How long the task waits after the backlog exceeds {@link #IDLE_BACKLOG_BYTES}, so that it does not compete for
+     * CPU with a short burst of writes. Verifying is faster than writing, so it can catch up afterwards.
      */
     private static final Duration BURST = Duration.ofMillis(1500);
 
@@ -35,18 +37,19 @@ final class BackgroundReadBack {
     private final Lag lag;
 
     /**
-     * Stands for the position until the checkpointer has one: the end of the ledger at the open, or at the last try.
+     * The verified position, in bytes, that is assumed until the checkpointer has started read-back verification: the
+     * end of the ledger at startup, or at the last attempt.
      */
-    private volatile long assumed;
+    private volatile long assumedPosition;
 
-    /** When the present burst has lasted too long, by {@link Duty#MACHINE}; null if little is unread. */
+    /** When the {@link #BURST} delay ends, in nanoseconds of {@link Duty#MACHINE}; null while the backlog is small. */
     private volatile @Nullable Long dueAt;
 
     BackgroundReadBack(Ledger ledger, Checkpointer checkpointer, long segmentSize, Duties duties) {
         this.ledger = ledger;
         this.checkpointer = checkpointer;
         this.segmentSize = segmentSize;
-        this.assumed = bytesAt(ledger.head());
+        this.assumedPosition = bytesAt(ledger.head());
         this.lag = new Lag(() -> bytesAt(ledger.head()), this::position, duties.add(duty));
     }
 
@@ -58,7 +61,7 @@ final class BackgroundReadBack {
         return lag;
     }
 
-    /** The approximate size of the ledger up to a point. Segments are numbered from 1. */
+    /** Returns the approximate size of the ledger up to a point, in bytes; 0 for null. Segments are numbered from 1. */
     private long bytesAt(@Nullable LedgerPoint point) {
         return point == null
                 ? 0
@@ -68,24 +71,29 @@ final class BackgroundReadBack {
 
     private long unreadBytes() {
         LedgerPoint read = checkpointer.readBackEnd();
-        return bytesAt(ledger.head()) - (read == null ? assumed : bytesAt(read));
+        return bytesAt(ledger.head()) - (read == null ? assumedPosition : bytesAt(read));
     }
 
+    /**
+     * Returns the ledger position, in bytes, from which {@link #lag} measures the backlog. {@code Long.MAX_VALUE} means
+     * no backlog.
+     */
     private long position() {
         Long due = dueAt;
         if (due != null && Duty.MACHINE.nanos() - due < 0) {
             return Long.MAX_VALUE;
         }
-        if (unreadBytes() > UNREAD_BYTES) {
+        if (unreadBytes() > IDLE_BACKLOG_BYTES) {
             duty.wake();
         }
-        // The first step needs the anchor, and so may wait behind a signer. Nothing counts until then.
+        // Starting the verification takes the signing lock, and so may wait for an external signer. Report no lag until
+        // it has started.
         LedgerPoint read = checkpointer.readBackEnd();
-        return read == null ? Long.MAX_VALUE : bytesAt(read) + UNREAD_BYTES;
+        return read == null ? Long.MAX_VALUE : bytesAt(read) + IDLE_BACKLOG_BYTES;
     }
 
     private StepResult step() throws IOException {
-        if (unreadBytes() <= UNREAD_BYTES) {
+        if (unreadBytes() <= IDLE_BACKLOG_BYTES) {
             dueAt = null;
             return StepResult.DONE;
         }
@@ -96,13 +104,13 @@ final class BackgroundReadBack {
             return StepResult.DONE.nextIn(Duration.ofNanos(due - now));
         }
         LedgerPoint end = Objects.requireNonNull(ledger.head());
-        assumed = bytesAt(end);
+        assumedPosition = bytesAt(end);
         try {
             while (!duty.isCancelled() && !checkpointer.readBackSlice(end)) {
                 duty.progress();
             }
         } catch (CannotSignException e) {
-            return StepResult.DONE; // It is unknown where to begin. The duty that signs reports why.
+            return StepResult.DONE; // Without a usable anchor there is no starting point. The signing task reports why.
         }
         return StepResult.MORE;
     }

@@ -8,13 +8,16 @@ import org.jspecify.annotations.Nullable;
 /**
  * Supplies the two facts about an entry that a proof needs and the index lacks: its block and its author.
  *
- * <p>Threading: any thread.
+ * <p>Threading: implementations are thread-safe.
  */
 public interface BlockSummaries {
     /** The block and the author of one entry. */
     record Summary(BlockInfo block, String author) {}
 
-    /** Returns null if there is no such entry, or if finding out would require reading the entries of its block. */
+    /**
+     * Returns the block and author of an entry. Returns null if there is no such entry, or if the lookup would have to
+     * read the entries of its block.
+     */
     @Nullable
     Summary summaryOf(long sequence) throws IOException;
 

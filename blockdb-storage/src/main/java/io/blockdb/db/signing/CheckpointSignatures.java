@@ -6,13 +6,13 @@ import io.blockdb.proof.VerifierKey;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Checks the signatures of checkpoints. */
+/** Verifies the signatures of a checkpoint against a list of public keys, and describes a failure in words. */
 public final class CheckpointSignatures {
     private CheckpointSignatures() {}
 
     /**
-     * What is wrong with the signatures of a checkpoint, or null if at least one key signed it and no signature by one
-     * of the keys is invalid.
+     * Returns why a checkpoint is not validly signed. Returns null if at least one of the keys signed it, and none of
+     * their signatures is invalid.
      */
     public static @Nullable String problem(Checkpoint checkpoint, List<VerifierKey> keys) {
         try {
@@ -22,7 +22,10 @@ public final class CheckpointSignatures {
         }
     }
 
-    /** Describes an invalid signature by one of the keys, or returns null if there is none. */
+    /**
+     * Returns a description of an invalid signature by one of the keys, or null if there is none. Unlike
+     * {@link #problem}, it accepts a checkpoint that none of the keys signed.
+     */
     static @Nullable String failure(Checkpoint checkpoint, List<VerifierKey> keys) {
         try {
             isSigned(checkpoint, keys);

@@ -24,25 +24,27 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Signs checkpoints of an open database.
- *
+ * Signs the checkpoints of an open database, and ensures that each extends the previous one. A new checkpoint takes
+ * these steps:
  * <ol>
- *   <li>Read the newest signed checkpoint from the anchor ({@link LocalAnchor}). If the ledger is shorter than that, or
- *       has another root there, its history is another one, and nothing is signed.
+ *   <li>Load the newest signed checkpoint from the anchor file ({@link LocalAnchor}). If the ledger is shorter, or has
+ *       a different root at that size, it has forked, and nothing is signed.
  *   <li>Choose a key ({@link SigningKeySelector}).
- *   <li>Sync the part of the ledger to be signed.
- *   <li>Read the blocks since the newest signature back from the disk and recompute their hashes
- *       ({@link ReadBackVerifier}). This happens in slices, so that other callers wait for one slice at most.
- *   <li>Wait for the {@link Replication} to agree. In a cluster, a majority of the members must have the same root.
- *   <li>Sign the tree, write the anchor, and only then return the checkpoint. Each tree size is signed once.
+ *   <li>Sync the blocks to be signed.
+ *   <li>Reread the blocks after the newest checkpoint from disk, and recompute their hashes ({@link ReadBackVerifier}).
+ *       The lock is released after each slice of about 8 MiB, so that other callers can proceed.
+ *   <li>Call {@link Replication#awaitAgreement}. In a cluster, a quorum must report the same root.
+ *   <li>Sign the tree, write and sync the anchor file, and only then return the checkpoint. Each tree size goes through
+ *       these steps once.
  * </ol>
  *
- * <p>Callers that wait share these steps: the first one signs all that was written by then.
+ * <p>Concurrent requests are batched as in group commit: the first caller also signs what was written while it waited
+ * for the lock, and the callers behind it reuse that checkpoint.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class Checkpointer {
-    /** Number of bytes that are read back while holding the lock. */
+    /** The approximate number of bytes that read-back verification reads before it releases its locks. */
     private static final long SLICE_BYTES = 8 << 20;
 
     private final OpenLedger open;
@@ -50,34 +52,37 @@ final class Checkpointer {
     private final Options options;
     private final @Nullable Replication replication;
     private final KeyFiles files;
-    private final LocalAnchor memory;
+    private final LocalAnchor anchor;
     private final SigningLock lock;
     private final ReceiptBlockCache cache;
 
-    /** Whether the anchor was read. Guarded by {@link #lock}. */
-    private boolean remembered;
+    /** Whether the anchor file has been loaded into {@link #newest}. Guarded by {@link #lock}. */
+    private boolean anchorLoaded;
 
-    /** Set with {@link #lock} held; null until the first blocks are read back. */
+    /** The state of read-back verification; null until it starts. Assigned only while {@link #lock} is held. */
     private volatile @Nullable ReadBackVerifier readBack;
 
     /**
-     * Held while {@link #readBack} is used, and never while a signer or the cluster is asked. Taken after
-     * {@link #lock}.
+     * Serialises the use of {@link #readBack}. It is never held during a call to an external signer or the cluster.
+     * Lock order: {@link #lock} first.
      */
-    private final Lock reading = new ReentrantLock(true);
+    private final Lock readBackLock = new ReentrantLock(true);
 
-    /** The newest signed checkpoint, once the anchor was read. */
+    /** The newest checkpoint in the anchor file; null if none was signed, or the file has not been loaded yet. */
     private volatile @Nullable SignedCheckpoint newest;
 
-    /** The newest checkpoint that this object has signed itself. */
+    /**
+     * The newest checkpoint that this object has signed, or null. Unlike {@link #newest}, it is never one that was
+     * loaded from the anchor file or accepted from another member.
+     */
     private volatile @Nullable Checkpoint signedHere;
 
     private volatile @Nullable LedgerKeys lastKeys;
 
     /**
-     * A checkpoint that was signed and recorded in the anchor.
+     * A checkpoint that was signed and written to the anchor file.
      *
-     * @param entries number of entries in its blocks
+     * @param entries the number of entries in the blocks that it covers
      */
     record SignedCheckpoint(Checkpoint checkpoint, long entries) {
         boolean covers(long blocks) {
@@ -85,10 +90,14 @@ final class Checkpointer {
         }
     }
 
-    /** @param replication null if this database signs nothing */
+    /**
+     * Creates the checkpointer of an open database. Reads no files yet.
+     *
+     * @param replication null if this database signs nothing
+     */
     Checkpointer(
             OpenLedger open,
-            CompromisedKeys thefts,
+            CompromisedKeys compromisedKeys,
             Options options,
             DataDirectory directory,
             @Nullable Replication replication,
@@ -98,22 +107,22 @@ final class Checkpointer {
         this.options = options;
         this.replication = replication;
         this.cache = cache;
-        this.files = KeyFiles.toSign(directory, options, thefts);
+        this.files = KeyFiles.toSign(directory, options, compromisedKeys);
         this.lock = new SigningLock(files.signers());
-        this.memory = LocalAnchor.of(directory, options);
+        this.anchor = LocalAnchor.of(directory, options);
     }
 
-    /** The private keys. */
+    /** Returns this node's private keys and external signers. */
     KeyFiles files() {
         return files;
     }
 
-    /** The ledger's keys as readers see them. */
+    /** Returns the ledger's keys, according to the {@code _keys} entries that are visible to readers. */
     LedgerKeys keys() throws IOException {
-        return keysAmong(open.entries());
+        return keysUpTo(open.entries());
     }
 
-    private LedgerKeys keysAmong(long entries) throws IOException {
+    private LedgerKeys keysUpTo(long entries) throws IOException {
         Set<String> others = replication == null ? Set.of() : replication.otherNodes();
         LedgerKeys keys = LedgerKeys.read(
                 open,
@@ -133,13 +142,14 @@ final class Checkpointer {
         try {
             return files.isGiven(key.key());
         } catch (IOException e) {
-            return false; // Choosing the key reports a file that cannot be read.
+            return false; // Key selection reports an unreadable key file.
         }
     }
 
     /**
-     * Chooses the key for the first blocks. They may include the retirement of a key before readers see it. That key
-     * must not sign them, because verifiers refuse its signatures on trees that end after its retirement.
+     * Chooses the key that signs the first {@code blocks} blocks. During a rotation, these blocks may retire a key
+     * before that entry is visible to readers, so the keys are read again up to their end. Verifiers reject a key's
+     * signature on a tree that includes its retirement.
      */
     private SigningKeySelector.SelectedKey choose(LedgerKeys visible, long blocks, @Nullable Checkpoint known)
             throws IOException {
@@ -148,25 +158,29 @@ final class Checkpointer {
         }
         long entries;
         Lock appending = open.index().commitLock();
-        appending.lock(); // The index gets a block after the ledger.
+        appending.lock(); // A block reaches the ledger before the index. The lock waits until it is in both.
         try {
             entries = Math.max(open.entries(), ledger.pointAt(blocks).entries());
         } finally {
             appending.unlock();
         }
-        return SigningKeySelector.choose(files, keysAmong(entries), known);
+        return SigningKeySelector.choose(files, keysUpTo(entries), known);
     }
 
-    /** As {@link #keys}, after the signers have said which keys they have. */
+    /**
+     * Returns the ledger's keys like {@link #keys}, but first fetches the public keys of the external signers if they
+     * are not known yet.
+     */
     LedgerKeys keysToSign() throws IOException {
         files.learn();
         return keys();
     }
 
     /**
-     * The newest signed checkpoint, or null if there is none. Signs nothing.
+     * Returns the newest signed checkpoint, or null if there is none. Signs nothing.
      *
-     * @throws CannotSignException if it is unknown what was signed, or if it belongs to another history
+     * @throws CannotSignException if the anchor file is missing or invalid, or the ledger does not extend its
+     *     checkpoint
      */
     @Nullable
     SignedCheckpoint newest() throws IOException {
@@ -176,48 +190,52 @@ final class Checkpointer {
         }
         lock.lockForRequest();
         try {
-            remembered &= !options.readOnly();
-            return remembered(keys());
+            anchorLoaded &= !options.readOnly();
+            return loadAnchor(keys());
         } catch (CannotSignException e) {
-            // Another process may have signed blocks that this one has not seen yet.
+            // In read-only mode, the writing process may have signed blocks that this process has not loaded yet.
             if (!open.refresh()) {
                 throw e;
             }
-            return remembered(keys());
+            return loadAnchor(keys());
         } finally {
             lock.unlock();
         }
     }
 
-    /** Size of the newest signed tree according to the anchor, without checking it; 0 if none was signed. */
+    /** Returns the number of blocks in the newest signed checkpoint, without verifying it; 0 if none was signed. */
     long newestSize() throws IOException {
         SignedCheckpoint known = newest;
         if (known != null && !options.readOnly()) {
             return known.checkpoint().treeSize();
         }
-        long size = memory.statedSize();
+        long size = anchor.statedSize();
         LedgerPoint head = ledger.head();
         if (options.readOnly() && size > (head == null ? 0 : head.blocks())) {
-            open.refresh(); // Another process has signed what it has written since.
+            open.refresh(); // The writing process has appended and signed more blocks.
         }
         return size;
     }
 
-    /** Reads the anchor once and compares it with the ledger. */
-    private @Nullable SignedCheckpoint remembered(LedgerKeys keys) throws IOException {
-        if (!remembered) {
-            Checkpoint found = memory.newest(keys);
+    /**
+     * Returns the newest signed checkpoint, or null if there is none. The first call loads it from the anchor files,
+     * checks that the ledger extends it and, unless the database is read-only, rewrites every anchor file that differs.
+     * The caller holds {@link #lock}.
+     */
+    private @Nullable SignedCheckpoint loadAnchor(LedgerKeys keys) throws IOException {
+        if (!anchorLoaded) {
+            Checkpoint found = anchor.newest(keys);
             if (found != null) {
                 requireExtends(found);
                 if (!options.readOnly()) {
-                    memory.remember(found);
+                    anchor.remember(found);
                 }
             }
             newest = found == null
                     ? null
                     : new SignedCheckpoint(
                             found, ledger.pointAt(found.treeSize()).entries());
-            remembered = true;
+            anchorLoaded = true;
         }
         return newest;
     }
@@ -246,22 +264,25 @@ final class Checkpointer {
     }
 
     /**
-     * Returns a checkpoint that covers all writes completed before the call, signing one if necessary. May take long,
-     * because all blocks that were not signed yet are read back.
+     * Returns a checkpoint that covers all writes completed before the call, signing one if necessary. This may take
+     * long, because all unsigned blocks must first pass read-back verification.
      *
      * @throws CannotSignException if nothing can be signed; the message says why
-     * @throws IOException if the blocks cannot be read or are damaged, or if the anchor cannot be written
+     * @throws IOException if the blocks are unreadable or corrupt, or if the anchor file cannot be written
      */
     Checkpoint checkpoint() throws IOException {
         return covering(requireHead().blocks(), true);
     }
 
-    /** As {@link #checkpoint}, but signs nothing if there are no new writes or {@code stopped} returns true. */
+    /**
+     * Signs a checkpoint of the whole ledger for the background task, unless the newest one covers it already. Gives up
+     * if {@code stopped}, which is polled before each slice of read-back verification, returns true.
+     */
     void checkpointUnless(BooleanSupplier stopped) throws IOException {
         LedgerPoint end = ledger.head();
         boolean done = end == null || covers(newest, end);
         while (end != null && !done && !stopped.getAsBoolean()) {
-            lock.lock(); // The background thread is never turned away.
+            lock.lock(); // Unlike a request, the background task always waits for a slow signer.
             try {
                 done = step(end.blocks()) != null;
             } finally {
@@ -270,22 +291,28 @@ final class Checkpointer {
         }
     }
 
-    /** Remembers that nothing was signed, if nothing is remembered. A node that never had a key has never signed. */
+    /**
+     * Creates an anchor file which states that nothing was signed, unless an anchor file exists. This is safe for a
+     * node that never had a key, because it cannot have signed anything.
+     */
     void beginIfMissing(Origin origin) throws IOException {
         lock.lock();
         try {
-            memory.beginIfMissing(origin);
+            anchor.beginIfMissing(origin);
         } finally {
             lock.unlock();
         }
     }
 
-    /** Whether this is a new or wiped member. It gets its key and its anchor when it has joined. */
+    /**
+     * Returns whether this node is a new or wiped cluster member: it does not lead, and has neither an anchor file nor
+     * a private key. It gets both after it has joined.
+     */
     boolean isJoining() throws IOException {
         if (newest != null
                 || replication == null
                 || replication.leads()
-                || !memory.each().isEmpty()) {
+                || !anchor.each().isEmpty()) {
             return false;
         }
         for (LedgerKey key : keys().active()) {
@@ -297,21 +324,23 @@ final class Checkpointer {
     }
 
     /**
-     * Whether this is a member whose key has outlived its disk. It has signed only what a majority had, so a new
-     * checkpoint of another member extends all of that, and can replace the lost anchor.
+     * Returns whether this cluster member has an external signer but no anchor file, as happens when its key outlives
+     * its disk. The member has signed only trees that a quorum had, so a new checkpoint from another member extends
+     * them all, and can replace the lost file.
      */
     boolean needsAnchorOfOthers() throws IOException {
         return !files.signers().isEmpty()
                 && replication != null
                 && !replication.otherNodes().isEmpty()
-                && memory.each().isEmpty();
+                && anchor.each().isEmpty();
     }
 
     /**
-     * Remembers a checkpoint that another node signed. From then on this node extends it, and signs with a key that it
-     * covers.
+     * Verifies a checkpoint that another member signed, and stores it in the anchor file if it is newer than the one
+     * there. This node's later checkpoints must extend it, and a key whose entry it covers may then sign.
      *
-     * @throws CannotSignException if it belongs to another ledger, or covers more than this database has
+     * @throws CannotSignException if it belongs to another ledger, is not validly signed, or is not a prefix of this
+     *     node's ledger
      */
     void accept(Checkpoint signed) throws IOException {
         lock.lock();
@@ -323,16 +352,16 @@ final class Checkpointer {
                 throw new CannotSignException("the checkpoint of another node cannot be used: " + problem);
             }
             requireExtends(signed);
-            // After a power failure, the anchor counts as evidence that these blocks were on the disk.
+            // Sync first: crash recovery treats the anchor file as evidence that these blocks were durable.
             if (ledger.syncedBlocks() < signed.treeSize()) {
                 open.sync();
             }
             if (needsAnchorOfOthers()) {
-                memory.remember(signed);
+                anchor.remember(signed);
             }
-            SignedCheckpoint known = remembered(keys);
+            SignedCheckpoint known = loadAnchor(keys);
             if (known == null || known.checkpoint().treeSize() < signed.treeSize()) {
-                memory.remember(signed);
+                anchor.remember(signed);
                 newest = new SignedCheckpoint(
                         signed, ledger.pointAt(signed.treeSize()).entries());
             }
@@ -342,25 +371,31 @@ final class Checkpointer {
     }
 
     /**
-     * Signs the tree of another node, if this database has the same blocks. They are read back first, as for every
-     * signature.
+     * Signs the tree of the first {@code blocks} blocks for another member, if this ledger has the same root there.
+     * Blocks that the anchor file does not cover yet first go through all steps of a new checkpoint.
      *
-     * @throws CannotSignException if nothing can be signed, or that tree contradicts this ledger
+     * @throws CannotSignException if nothing can be signed, or the tree is not a prefix of this ledger
      */
     Checkpoint cosign(long blocks, Hash root) throws IOException {
         requireExtends(blocks, root);
-        // The newest checkpoint may be one that was accepted from another member. Then it is not the answer.
+        // The newest checkpoint may have been accepted from another member, and then lacks this member's signature.
         Checkpoint known = covering(blocks);
         return Objects.equals(known, signedHere) && known.treeSize() == blocks ? known : signAgain(known, blocks, root);
     }
 
-    /** Signs a tree of at least this many blocks, with a confirmation. The anchor never gets that line. */
+    /**
+     * Signs a checkpoint of at least {@code blocks} blocks, with the confirmation of a state root as its extension
+     * line. The anchor file stores only the checkpoint without that line.
+     */
     Checkpoint confirm(StateConfirmation confirmation, long blocks) throws IOException {
         Checkpoint known = covering(blocks);
         return confirm(known, known, confirmation);
     }
 
-    /** As {@link #cosign(long, Hash)}, with a confirmation. */
+    /**
+     * Signs the tree of another member's checkpoint, with the confirmation of a state root as its extension line. Fails
+     * unless that tree is a prefix of this ledger.
+     */
     Checkpoint cosign(Checkpoint other, StateConfirmation confirmation) throws IOException {
         requireExtends(other);
         return confirm(covering(other.treeSize()), other, confirmation);
@@ -372,7 +407,8 @@ final class Checkpointer {
     }
 
     /**
-     * Signs the hash of a part of an evidence file, with a checkpoint of this ledger. The anchor never gets that line.
+     * Seals part of an evidence file: signs the checkpoint {@code tree} again, with the hash {@code contents} as its
+     * extension line. The result is not stored in the anchor file.
      */
     Checkpoint seal(Checkpoint tree, Hash contents) throws IOException {
         requireExtends(tree);
@@ -381,7 +417,10 @@ final class Checkpointer {
         return tree.seal(contents, chosen.key().key(), chosen.holder());
     }
 
-    /** Signs a count that the caller has made, with a checkpoint of this ledger. The anchor never gets that line. */
+    /**
+     * Signs the checkpoint {@code tree} again, with an entry count as its extension line. The caller is responsible for
+     * the count being true. The result is not stored in the anchor file.
+     */
     Checkpoint sign(Checkpoint tree, EntryCount count) throws IOException {
         requireExtends(tree);
         Checkpoint known = covering(tree.treeSize());
@@ -389,7 +428,10 @@ final class Checkpointer {
         return count.sign(tree, chosen.key().key(), chosen.holder());
     }
 
-    /** Signs exactly the first blocks, which have this root. */
+    /**
+     * Returns a checkpoint of exactly {@code blocks} blocks, signing one if necessary. The caller guarantees that
+     * {@code root} is this ledger's root at that size.
+     */
     Checkpoint checkpointOf(long blocks, Hash root) throws IOException {
         Checkpoint known = covering(blocks);
         return known.treeSize() == blocks ? known : signAgain(known, blocks, root);
@@ -400,7 +442,10 @@ final class Checkpointer {
     }
 
     /**
-     * @param shared whether to sign also what was written during the wait, for the callers that wait behind this one
+     * Returns a checkpoint of at least {@code blocks} blocks, signing one if necessary.
+     *
+     * @param shared whether to include blocks that were written while waiting for the lock, so that the callers queued
+     *     behind this one can reuse the checkpoint
      */
     private Checkpoint covering(long blocks, boolean shared) throws IOException {
         if (newest == null && replication != null) {
@@ -427,7 +472,10 @@ final class Checkpointer {
         return signed.checkpoint();
     }
 
-    /** The anchor has a checkpoint that covers these blocks, so this one says nothing new and needs no record. */
+    /**
+     * Signs a tree that {@code known}, the checkpoint in the anchor file, already covers. The signature commits to
+     * nothing new, so it needs no read-back verification, quorum or write to the anchor file.
+     */
     private Checkpoint signAgain(Checkpoint known, long blocks, Hash root) throws IOException {
         lock.lockForRequest();
         try {
@@ -438,14 +486,14 @@ final class Checkpointer {
     }
 
     /**
-     * Starts without a signed checkpoint, because a new key continues this history. The previous anchor is kept beside
-     * the new one.
+     * Resets the anchor files to "nothing was signed", so that a new key can sign this ledger even if it does not
+     * extend the old checkpoint. The old files are kept beside the new ones.
      */
     void startAnew(VerifierKey key) throws IOException {
         lock.lock();
         try {
-            memory.startAnew(key.origin(), key.keyId());
-            remembered = false;
+            anchor.startAnew(key.origin(), key.keyId());
+            anchorLoaded = false;
             newest = null;
             readBack = null;
         } finally {
@@ -454,32 +502,34 @@ final class Checkpointer {
     }
 
     /**
-     * @throws CannotSignException if the directory of the second anchor is missing, so that it is unknown what was
-     *     signed
+     * Checks that the directory of the second anchor file exists, if one is configured.
+     *
+     * @throws CannotSignException if it is missing, so that the newest signed checkpoint is unknown
      */
     void requireMemoryReachable() throws IOException {
-        memory.requireReachable();
+        anchor.requireReachable();
     }
 
-    /** Leaves the anchor as a plain note, which people and older releases can read. */
+    /** Converts the anchor files from the two-slot format to plain notes, which people and older releases can read. */
     void leaveAnchorPlain() throws IOException {
-        if (!memory.leavePlain()) {
+        if (!anchor.leavePlain()) {
             SignedCheckpoint unused =
-                    newest(); // The first look at the anchor checks it, and writes it as a plain note.
+                    newest(); // A crash has left slots. Loading the anchor verifies it, and rewrites it as a plain
+            // note.
         }
     }
 
     /**
-     * Approximate number of bytes to read back before a checkpoint can cover all writes completed before the call.
-     * It is 0 only if one covers them already.
+     * Returns the approximate number of bytes that need read-back verification before a checkpoint can cover all writes
+     * completed before the call. Returns 0 only if a checkpoint covers them already.
      */
     long bytesToReadBack() throws IOException {
         LedgerPoint end = requireHead();
         lock.lockForRequest();
         try {
-            return covers(remembered ? newest : remembered(keys()), end)
+            return covers(anchorLoaded ? newest : loadAnchor(keys()), end)
                     ? 0
-                    : Math.max(1, readBackBehind(newest).bytesTo(end, options.segmentSize()));
+                    : Math.max(1, readBackAfter(newest).bytesTo(end, options.segmentSize()));
         } finally {
             lock.unlock();
         }
@@ -498,12 +548,12 @@ final class Checkpointer {
     }
 
     /**
-     * Reads back a slice of the first blocks. After the last slice signs and returns a checkpoint; else returns null.
-     * The caller holds the lock.
+     * Verifies the next slice of the first {@code blocks} blocks. Returns null if more slices remain, and otherwise a
+     * checkpoint that covers these blocks, which it signs and stores if necessary. The caller holds {@link #lock}.
      */
     private @Nullable SignedCheckpoint step(long blocks) throws IOException {
         LedgerKeys keys = keys();
-        SignedCheckpoint before = remembered(keys);
+        SignedCheckpoint before = loadAnchor(keys);
         if (before != null && before.covers(blocks)) {
             return before;
         }
@@ -511,12 +561,13 @@ final class Checkpointer {
             keys = keysToSign();
         }
         SigningKeySelector.SelectedKey chosen = choose(keys, blocks, before == null ? null : before.checkpoint());
-        CheckedTree checked = advance(readBackBehind(before), blocks);
+        CheckedTree checked = advance(readBackAfter(before), blocks);
         if (checked == null) {
             return null;
         }
         if (checked.blocks() > blocks) {
-            // Somebody else has read further, and these blocks may retire the key.
+            // Another thread has verified beyond the requested size, and the additional blocks may retire the chosen
+            // key.
             chosen = choose(keys(), checked.blocks(), before == null ? null : before.checkpoint());
         }
         Hash root = checked.root();
@@ -524,42 +575,51 @@ final class Checkpointer {
             replication.awaitAgreement(checked.blocks(), root);
         }
         Checkpoint signed = chosen.sign(checked.blocks(), root);
-        memory.rememberNew(signed);
+        anchor.rememberNew(signed);
         SignedCheckpoint done = new SignedCheckpoint(signed, checked.entries());
         signedHere = signed;
         newest = done;
         return done;
     }
 
-    /** The blocks that were read back. */
+    /**
+     * The prefix of the ledger that has passed read-back verification: its numbers of blocks and entries, and its
+     * recomputed root.
+     */
     private record CheckedTree(long blocks, long entries, Hash root) {}
 
-    /** Syncs the first blocks, and reads a slice of them back. Returns null if some are left. */
+    /**
+     * Syncs the first {@code blocks} blocks, and verifies the next slice of them. Returns the verified prefix, which
+     * may be longer than requested, or null if more slices remain.
+     */
     private @Nullable CheckedTree advance(ReadBackVerifier verifier, long blocks) throws IOException {
         if (ledger.syncedBlocks() < blocks) {
             open.sync();
         }
-        reading.lock();
+        readBackLock.lock();
         try {
             return verifier.advance(blocks, SLICE_BYTES, cache)
                     ? new CheckedTree(verifier.blocks(), verifier.point().entries(), verifier.root())
                     : null;
         } finally {
-            reading.unlock();
+            readBackLock.unlock();
         }
     }
 
-    /** Reads back a slice of the blocks before a point, and signs nothing. Returns whether none is left. */
+    /**
+     * Runs read-back verification on the next slice of the blocks before {@code end}, without signing. Returns true if
+     * no such block remains.
+     */
     boolean readBackSlice(LedgerPoint end) throws IOException {
         ReadBackVerifier verifier = readBack;
         if (verifier == null) {
             lock.lock();
             try {
-                SignedCheckpoint before = remembered(keys());
+                SignedCheckpoint before = loadAnchor(keys());
                 if (covers(before, end)) {
                     return true;
                 }
-                verifier = readBackBehind(before);
+                verifier = readBackAfter(before);
             } finally {
                 lock.unlock();
             }
@@ -567,14 +627,16 @@ final class Checkpointer {
         return advance(verifier, end.blocks()) != null;
     }
 
-    /** The end of the blocks that were read back; null if that has not begun. Takes no lock. */
+    /**
+     * Returns the end of the blocks that have passed read-back verification; null if it has not started. Takes no lock.
+     */
     @Nullable
     LedgerPoint readBackEnd() {
         ReadBackVerifier verifier = readBack;
         return verifier == null ? null : verifier.point();
     }
 
-    private ReadBackVerifier readBackBehind(@Nullable SignedCheckpoint before) throws IOException {
+    private ReadBackVerifier readBackAfter(@Nullable SignedCheckpoint before) throws IOException {
         ReadBackVerifier current = readBack;
         if (current == null) {
             long size = before == null ? 0 : before.checkpoint().treeSize();

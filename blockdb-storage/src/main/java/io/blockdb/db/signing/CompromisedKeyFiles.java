@@ -21,16 +21,17 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * The files that carry thefts past a restore. {@code KEYID.stolen} is a key list with that one key, so every other key
- * list can be read in its place.
+ * Reads and writes the files that record key compromises outside the ledger, so that restoring an older backup does not
+ * reactivate a compromised key. Each file {@code KEYID.stolen} is a key list with just that key, so a full key list can
+ * be read in its place.
  *
- * <p>Threading: any thread; only one at a time may write.
+ * <p>Threading: any thread may read, but only one at a time may write.
  */
 public final class CompromisedKeyFiles {
     private static final String ENDING = ".stolen";
     private static final String TEMPORARY = ".tmp";
 
-    /** A longer file is no key list. */
+    /** The maximum number of bytes read from a file. No key list is longer. */
     private static final int LENGTH_MAX = 4 << 20;
 
     private final Options options;
@@ -42,14 +43,16 @@ public final class CompromisedKeyFiles {
     }
 
     /**
-     * The keys of all key lists in a folder. For a key file, those of the thefts beside it, because one may be its own.
+     * Returns the keys of all key lists in a directory. If {@code location} is a key file instead, reads only the
+     * {@code .stolen} files beside it, because one of them may name that key.
      *
-     * @throws IOException also if a list is damaged, because it may name a theft
+     * @throws IOException also if a list is malformed, because it may name a compromised key
      */
-    public List<KeyList.Key> read(Path place) throws IOException {
-        boolean isFolder = fileSystem.isDirectory(place);
-        Path folder =
-                isFolder ? place : Objects.requireNonNull(place.toAbsolutePath().getParent());
+    public List<KeyList.Key> read(Path location) throws IOException {
+        boolean isFolder = fileSystem.isDirectory(location);
+        Path folder = isFolder
+                ? location
+                : Objects.requireNonNull(location.toAbsolutePath().getParent());
         List<KeyList.Key> keys = new ArrayList<>();
         for (String name : fileSystem.list(folder)) {
             if (isFolder ? !name.endsWith(ENDING + TEMPORARY) : name.endsWith(ENDING)) {
@@ -78,7 +81,10 @@ public final class CompromisedKeyFiles {
         }
     }
 
-    /** Writes a theft to a folder, unless its file has the same end or an earlier one. Returns that file. */
+    /**
+     * Writes a key's {@code .stolen} file to a directory, and returns its path. An existing file is kept if it ends the
+     * key's validity at the same or a smaller tree size.
+     */
     public Path write(Path folder, VerifierKey key, KeyEnd end) throws IOException {
         String name = key.keyId() + ENDING;
         for (KeyList.Key saved : readFile(folder.resolve(name))) {
@@ -96,10 +102,11 @@ public final class CompromisedKeyFiles {
     }
 
     /**
-     * Stores a theft in the directory of its ledger. It waits there for the next write, because a write now could fork
-     * a restored ledger from those of surviving members.
+     * Records a key compromise as a pending recording gap in the data directory of a closed database. It enters the
+     * ledger with the next write, because appending a block now could fork a restored ledger from those of surviving
+     * members.
      *
-     * @throws DatabaseInUseException if its server runs
+     * @throws DatabaseInUseException if the database is open
      */
     public void storeInLedger(Path directory, String keyId, KeyEnd end) throws IOException {
         try (DirectoryLock lock = DirectoryLock.exclusive(fileSystem, directory)) {

@@ -14,18 +14,19 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The stolen keys of a ledger, according to its breaks, and where each of them ends.
+ * Determines which keys of a ledger are compromised, and at which tree size the validity of each ends. Compromises are
+ * stored as recording gaps ({@link Break}).
  *
- * <p>A theft is reported for a retired key, with a tree of the ledger. But it outlives a restore. The ledger may then
- * lack that tree or the key, or have the key as active.
+ * <p>A compromise is reported for a retired key, and names the last tree that the key may sign. The report survives a
+ * restore from an older backup, so the ledger may lack that tree or the key, or still list the key as active.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class CompromisedKeys {
     private final Ledger ledger;
     private final Source breaks;
 
-    /** Gives the written and the waiting breaks. */
+    /** Supplies all recording gaps: those in the ledger, and those that are still waiting to be written to it. */
     @FunctionalInterface
     public interface Source {
         List<Break> all() throws IOException;
@@ -36,7 +37,11 @@ public final class CompromisedKeys {
         this.breaks = breaks;
     }
 
-    /** The break that records a theft. */
+    /**
+     * Creates the recording gap that reports a key compromise.
+     *
+     * @param now the time of the report, in microseconds since the epoch
+     */
     public static Break entry(String keyId, KeyEnd end, long now, String author) {
         return Break.stolenKey(keyId, end.size(), end.root().toString(), now, author);
     }
@@ -45,7 +50,7 @@ public final class CompromisedKeys {
         return !of(keyId, breaks.all()).isEmpty();
     }
 
-    /** The breaks that report the theft of a key. */
+    /** Returns those recording gaps in {@code all} that report the compromise of a key. */
     public static List<Break> of(String keyId, List<Break> all) {
         return all.stream()
                 .filter(each ->
@@ -53,16 +58,19 @@ public final class CompromisedKeys {
                 .toList();
     }
 
-    /** As {@code BlockDb.stolenKeys}. Of several reports, the earliest end counts. */
+    /**
+     * Returns, by key id, the tree at which the validity of each compromised key among {@code keys} ends. If a key was
+     * reported several times, the smallest tree counts.
+     */
     public Map<String, KeyEnd> ends(List<LedgerKey> keys) throws IOException {
         List<Break> all = breaks.all();
         Map<String, KeyEnd> ends = new HashMap<>();
         for (LedgerKey key : keys) {
-            List<Break> thefts = of(key.key().keyId(), all);
-            if (!thefts.isEmpty()) {
+            List<Break> reports = of(key.key().keyId(), all);
+            if (!reports.isEmpty()) {
                 long size = key.active() ? blocks() : key.retiredAtHeight() + 1;
-                for (Break theft : thefts) {
-                    size = Math.min(size, sizeInThisHistory(theft, all));
+                for (Break report : reports) {
+                    size = Math.min(size, sizeInThisHistory(report, all));
                 }
                 ends.put(key.key().keyId(), endAt(size));
             }
@@ -71,21 +79,27 @@ public final class CompromisedKeys {
     }
 
     /**
-     * Verifiers take all ends for one history. So if the reported tree is lost, the key ends with the blocks that
-     * survived.
+     * Returns the tree size at which a report ends its key's validity in the current ledger. Verifiers require all
+     * roots in a key list to belong to one history. So if the reported tree was lost, as in a restore, the key ends at
+     * the last surviving block.
      */
-    private long sizeInThisHistory(Break theft, List<Break> all) throws IOException {
-        if (hasTree(theft.blocks(), theft.root())) {
-            return theft.blocks();
+    private long sizeInThisHistory(Break report, List<Break> all) throws IOException {
+        if (hasTree(report.blocks(), report.root())) {
+            return report.blocks();
         }
         return all.stream()
-                .filter(each -> each.kind().isLoss() && each.blocks() < theft.blocks())
+                .filter(each -> each.kind().isLoss() && each.blocks() < report.blocks())
                 .max(Comparator.comparingLong(Break::at))
-                .orElse(theft)
+                .orElse(report)
                 .blocks();
     }
 
-    /** Checks the arguments of {@code BlockDb.reportStolenKey}, and returns where the key ends by them. */
+    /**
+     * Validates a report of a key compromise, and returns the tree at which the key's validity ends.
+     *
+     * @param kept a checkpoint from before the compromise. If it is null or later than the key's retirement, the
+     *     validity ends at the retirement
+     */
     public KeyEnd reportedEnd(List<LedgerKey> keys, String keyId, @Nullable Checkpoint kept) throws IOException {
         LedgerKey key = keys.stream()
                 .filter(each -> each.key().keyId().equals(keyId))

@@ -29,26 +29,35 @@ import org.slf4j.LoggerFactory;
  * path against a signed root. That one check detects bytes that are missing, stale, torn or corrupt. An I/O error is a
  * cache miss.
  *
- * <p>Threading: any thread. A read-only database uses the file, but does not fill it.
+ * <p>Threading: thread-safe. A read-only database reads the file, but does not write it.
  */
 final class EntryHashFile {
     static final String NAME = "ENTRY_HASHES";
 
-    /** The number of consecutive entries that fit. With the overhang of a last block, the file stays within 85 MiB. */
+    /**
+     * The number of consecutive entries that the cache holds. A block does not wrap around at the end of the file, but
+     * the file still stays within 85 MiB.
+     */
     static final int CAPACITY = 1 << 21;
 
-    /** The hash of an entry, and room for its share of the tree above. */
+    /** The file space for each entry: 32 bytes for its hash, and 8 for its share of the block's {@link EntryTree}. */
     static final int BYTES_PER_ENTRY = 40;
 
-    /** A smaller block is read and hashed quickly enough. */
+    /** The minimum number of entries in a cached block. A smaller block is quick enough to read and hash. */
     static final int BLOCK_ENTRIES_MIN = 32;
 
     private static final int BLOCK_ENTRIES_MAX = 1 << 17;
 
-    /** The cache must never be the reason why a write finds the disk full. */
+    /**
+     * The free disk space, in bytes, that must remain beyond the disk reserve and the unflushed memtables for the cache
+     * to be written. The cache must never be what fills the disk.
+     */
     private static final long FREE_SPACE_MARGIN = 256 << 20;
 
-    /** After a failed write, so many blocks are not stored, because each would be hashed again in vain. */
+    /**
+     * The number of blocks that are not cached after a failed write to the file, because hashing them would probably be
+     * wasted.
+     */
     static final int BLOCKS_SKIPPED_AFTER_FAILURE = 100;
 
     private static final Logger LOG = LoggerFactory.getLogger(EntryHashFile.class);
@@ -68,10 +77,18 @@ final class EntryHashFile {
     @GuardedBy("this")
     private boolean warned;
 
-    /** What the file claims about one entry: its hash, and the path from there to the root of its block. */
+    /**
+     * Unverified data from the file: the hash of one entry, its inclusion path within its block, and the root of the
+     * block's entries.
+     */
     record Branch(Hash leaf, List<Hash> path, Hash root) {}
 
-    /** @param unflushedBytes the disk space that the memtables will need */
+    /**
+     * Creates the cache without opening its file.
+     *
+     * @param unflushedBytes supplies the disk space that flushing the memtables will need
+     * @param capacity the number of consecutive entries that the file holds
+     */
     EntryHashFile(Path directory, Options options, LongSupplier unflushedBytes, int capacity) {
         this.options = options;
         this.files = options.environment().fileSystem();
@@ -89,7 +106,10 @@ final class EntryHashFile {
         return firstSequence % capacity * BYTES_PER_ENTRY;
     }
 
-    /** The unverified branch of the entry with an index in a block, or null if the file cannot have it. */
+    /**
+     * Reads the unverified inclusion path of the entry at {@code index} in a block. Returns null if blocks of this size
+     * are not cached, or the read fails.
+     */
     @Nullable
     Branch read(long firstSequence, long entryCount, int index) {
         if (!isCacheable(entryCount)) {
@@ -125,7 +145,10 @@ final class EntryHashFile {
         return reader;
     }
 
-    /** Whether {@link #write} is both possible and needed to serve the entry with an index in a block. */
+    /**
+     * Returns whether the caller should {@link #write} a block's tree: the file lacks a valid path for the entry at
+     * {@code index}, and the block can be cached now.
+     */
     boolean wants(BlockHeader block, int index) {
         if (options.readOnly() || !isCacheable(block.entryCount())) {
             return false;
@@ -134,10 +157,10 @@ final class EntryHashFile {
         boolean present = branch != null
                 && branch.root.equals(block.entriesRoot())
                 && new InclusionProof(index, block.entryCount(), branch.path).proves(branch.leaf, branch.root);
-        return !present && blocksToSkip.getAndUpdate(left -> Math.max(0, left - 1)) == 0 && hasRoom();
+        return !present && blocksToSkip.getAndUpdate(left -> Math.max(0, left - 1)) == 0 && hasDiskSpace();
     }
 
-    private boolean hasRoom() {
+    private boolean hasDiskSpace() {
         try {
             return files.usableSpace(directory) - options.diskReserve()
                     > unflushedBytes.getAsLong() + FREE_SPACE_MARGIN;
@@ -147,7 +170,10 @@ final class EntryHashFile {
         }
     }
 
-    /** Stores the tree of a block that the file {@link #wants}. */
+    /**
+     * Stores the tree of a block for which {@link #wants} returned true. An I/O error is logged once, and otherwise
+     * ignored.
+     */
     synchronized void write(long firstSequence, EntryTree tree, byte[] leafHashes) {
         if (closed) {
             return;
@@ -173,7 +199,7 @@ final class EntryHashFile {
         if (files.exists(file)) {
             return files.openForWriting(file);
         }
-        closeReader(); // It would keep reading a file that an operator has deleted.
+        closeReader(); // An open reader would keep reading the file that an operator has deleted.
         return files.create(file);
     }
 
@@ -189,7 +215,7 @@ final class EntryHashFile {
         }
     }
 
-    /** Later reads miss, and later writes do nothing. */
+    /** Closes the file. Later reads are cache misses, and later writes do nothing. */
     synchronized void close() {
         closed = true;
         closeReader();

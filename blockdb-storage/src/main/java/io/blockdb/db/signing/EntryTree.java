@@ -9,20 +9,27 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The upper part of the Merkle tree over the entries of a block: all nodes above groups of 16 entries. It takes about 4
- * bytes for each entry. With it, the path of an entry needs the hashes of only 16 entries.
+ * The upper part of the Merkle tree over the entries of a block: the root of each group of 16 entries, and all nodes
+ * above. It takes about 4 bytes per entry. With it, an entry's inclusion path needs the hashes of only its own group.
  *
- * <p>Threading: any thread.
+ * <p>Threading: immutable.
  */
 final class EntryTree {
     private static final int LENGTH = Hash.LENGTH;
     static final int GROUP = 16;
 
     private final int groups;
-    /** All levels, starting with the roots of the groups. A node without a sibling is copied to the next level. */
+    /**
+     * The concatenated hashes of all tree levels, from the roots of the groups up to the root. A node without a sibling
+     * is copied to the next level.
+     */
     private final byte[] nodes;
 
-    /** @param leafHashes the concatenated hashes of all entries of a block */
+    /**
+     * Computes the tree of a block.
+     *
+     * @param leafHashes the concatenated hashes of all entries of the block
+     */
     public EntryTree(byte[] leafHashes) {
         this(leafHashes.length / LENGTH, new byte[bytesFor(leafHashes.length / LENGTH)]);
         int entries = leafHashes.length / LENGTH;
@@ -44,7 +51,7 @@ final class EntryTree {
         }
     }
 
-    /** A tree from the {@link #nodes} of an earlier one. */
+    /** Wraps the {@link #nodes} that were saved from the tree of a block with this many entries. */
     EntryTree(int entries, byte[] nodes) {
         this.groups = groupsOf(entries);
         this.nodes = nodes;
@@ -54,7 +61,7 @@ final class EntryTree {
         return (entries + GROUP - 1) / GROUP;
     }
 
-    /** The length of {@link #nodes} for a block with this many entries. */
+    /** Returns the length of {@link #nodes}, in bytes, for a block with this many entries. */
     static int bytesFor(int entries) {
         int count = 1;
         for (int width = groupsOf(entries); width > 1; width = above(width)) {
@@ -67,7 +74,7 @@ final class EntryTree {
         return width / 2 + width % 2;
     }
 
-    /** All levels. The array is not copied. */
+    /** Returns the concatenated hashes of all tree levels, without copying the array. */
     byte[] nodes() {
         return nodes;
     }
@@ -76,14 +83,20 @@ final class EntryTree {
         return Hash.of(nodes, nodes.length - LENGTH, LENGTH);
     }
 
-    /** The path of an entry in its block, from the leaf upwards (RFC 9162, 2.1.3.1). */
+    /**
+     * Returns the inclusion path of the entry at {@code index} in its block, from the leaf upwards (RFC 9162, 2.1.3.1).
+     */
     public List<Hash> path(LedgerBlock block, int index) {
         int first = index / GROUP * GROUP;
         int end = Math.min(block.entryCount(), first + GROUP);
         return path(block.leafHashes(first, end), index);
     }
 
-    /** @param group the hashes of the entries in the entry's group, which this overwrites */
+    /**
+     * Returns the inclusion path of the entry at {@code index} in its block, from the leaf upwards.
+     *
+     * @param group the concatenated hashes of the entry's group of up to 16 entries. The array is overwritten
+     */
     public List<Hash> path(byte[] group, int index) {
         List<Hash> path = new ArrayList<>(InclusionProof.build(group, index % GROUP, group.length / LENGTH)
                 .path());

@@ -17,64 +17,74 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A signer outside the process, with what one database knows about it: its public keys, and whether it works.
+ * Wraps a signer outside the process, such as Vault, with a cache of its public keys and a circuit breaker.
  *
- * <p>After a failed call, further calls fail at once, and a duty tests the signer until it works again. Otherwise
- * every request for a proof would wait for the time limit, and such requests would take the threads that writes need.
+ * <p>After a failed call, further calls fail fast, and a background task probes the signer until it works again.
+ * Otherwise every proof request would wait for the timeout, and such requests would exhaust the threads that writes
+ * need.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class ExternalSigner implements KeyHolder {
     private static final Logger LOG = LoggerFactory.getLogger(ExternalSigner.class);
 
-    /** How long the first report of health waits for the first test. */
-    private static final long FIRST_TEST_MILLIS = 500;
+    /** How long the first health check waits for the result of the first probe. */
+    private static final long FIRST_PROBE_MILLIS = 500;
 
     private final KeyHolder holder;
-    private final CountDownLatch tested = new CountDownLatch(1);
-    private final AtomicInteger calls = new AtomicInteger();
+    private final CountDownLatch firstProbeDone = new CountDownLatch(1);
+    private final AtomicInteger callsInProgress = new AtomicInteger();
 
-    /** Empty until the signer has answered. */
-    private volatile List<byte[]> known = List.of();
+    /** The signer's public keys when they were last fetched, newest last. Empty until its first response. */
+    private volatile List<byte[]> cachedKeys = List.of();
 
-    private volatile byte @Nullable [] usedLast;
+    private volatile byte @Nullable [] lastUsedKey;
     private volatile @Nullable String failure;
 
-    /** Null if nobody watches. Then every call goes to the signer. */
-    private volatile @Nullable Duty tests;
+    /**
+     * The background task that probes the signer. Null until {@link #watch} is called; until then, calls do not fail
+     * fast.
+     */
+    private volatile @Nullable Duty probeTask;
 
     ExternalSigner(KeyHolder holder) {
         this.holder = holder;
     }
 
-    // ---- What is known, without a call
+    // ---- Cached state, which needs no call to the signer
 
-    /** Whether the signer had this key when it was last asked. */
+    /** Returns whether the signer had this key when its public keys were last fetched. */
     boolean has(VerifierKey key) {
         return has(key.publicKey());
     }
 
     private boolean has(byte[] publicKey) {
-        return known.stream().anyMatch(each -> Arrays.equals(each, publicKey));
+        return cachedKeys.stream().anyMatch(each -> Arrays.equals(each, publicKey));
     }
 
-    /** Whether the signer has neither answered nor failed yet. */
+    /**
+     * Returns whether the signer's state is still unknown: it has returned no public keys, and no failure is recorded.
+     */
     boolean isUnknown() {
-        return known.isEmpty() && failure == null;
+        return cachedKeys.isEmpty() && failure == null;
     }
 
-    /** Whether somebody waits for its answer now. The background tests do not count. */
+    /** Returns whether a call to the signer is in progress. Background probes do not count. */
     boolean isCalled() {
-        return calls.get() > 0;
+        return callsInProgress.get() > 0;
     }
 
-    /** Why the last call failed, or null. */
+    /** Returns why the last call or probe failed, or null if the signer is considered working. */
     @Nullable
     String failure() {
         return failure;
     }
 
-    /** @throws CannotSignException if the last call failed */
+    /**
+     * Fails fast if the signer is considered down. Does not call it.
+     *
+     * @throws CannotSignException if the last call or probe failed
+     */
     void requireWorking() throws CannotSignException {
         String reason = failure;
         if (reason != null) {
@@ -82,12 +92,15 @@ final class ExternalSigner implements KeyHolder {
         }
     }
 
-    // ---- Calls
+    // ---- Calls to the signer
 
-    /** Asks for the public keys unless they are known. A failure shows in {@link #failure}. */
+    /**
+     * Fetches the signer's public keys unless they are cached. A failure is not thrown, but reported by
+     * {@link #failure}.
+     */
     void learn() {
         try {
-            if (known.isEmpty()) {
+            if (cachedKeys.isEmpty()) {
                 List<byte[]> unused = publicKeys();
             }
         } catch (CannotSignException e) {
@@ -95,7 +108,7 @@ final class ExternalSigner implements KeyHolder {
         }
     }
 
-    /** The newest public key, once it has made a valid signature. */
+    /** Fetches the signer's newest public key, checks it with a test signature, and returns it. */
     byte[] newest() throws IOException {
         List<byte[]> keys = publicKeys();
         byte[] newest = keys.get(keys.size() - 1);
@@ -110,7 +123,7 @@ final class ExternalSigner implements KeyHolder {
 
     @Override
     public byte[] sign(byte[] publicKey, byte[] message) throws CannotSignException {
-        usedLast = publicKey;
+        lastUsedKey = publicKey;
         return call(() -> KeyHolder.signChecked(holder, publicKey, message));
     }
 
@@ -119,7 +132,7 @@ final class ExternalSigner implements KeyHolder {
         if (keys.isEmpty()) {
             throw new IOException("it has no key");
         }
-        known = keys;
+        cachedKeys = keys;
         return keys;
     }
 
@@ -129,63 +142,67 @@ final class ExternalSigner implements KeyHolder {
     }
 
     private <T> T call(Call<T> call) throws CannotSignException {
-        Duty watching = tests;
-        if (watching != null) {
+        Duty task = probeTask;
+        if (task != null) {
             requireWorking();
         }
-        calls.incrementAndGet();
+        callsInProgress.incrementAndGet();
         try {
             T result = call.run();
-            if (watching == null) {
+            if (task == null) {
                 failure = null;
             }
             return result;
         } catch (IOException | RuntimeException e) {
-            String reason = failed(e);
-            if (watching != null) {
-                watching.start();
-                watching.wake();
+            String reason = recordFailure(e);
+            if (task != null) {
+                task.start();
+                task.wake();
             }
             throw new CannotSignException(reason, e);
         } finally {
-            calls.decrementAndGet();
+            callsInProgress.decrementAndGet();
         }
     }
 
-    private String failed(Throwable e) {
+    private String recordFailure(Throwable e) {
         String reason = "the signer " + holder + " does not work: " + (e instanceof IOException ? e.getMessage() : e);
-        if (tests != null && failure == null) {
+        if (probeTask != null && failure == null) {
             LOG.warn("{}", reason);
         }
         failure = reason;
         return reason;
     }
 
-    // ---- Watching
+    // ---- Background probes
 
     /**
-     * From now on a failure starts the tests. Returns their duty.
+     * Enables the circuit breaker, and returns its background task, not yet started. From now on a failed call starts
+     * the probes.
      *
-     * @param back runs when the signer works again
+     * @param onRecovery runs when a probe succeeds after a failure
      */
-    Duty watch(String name, Runnable back) {
-        Duty duty = new Duty(name, "testing the " + name.replace('_', ' '), () -> test(back))
+    Duty watch(String name, Runnable onRecovery) {
+        Duty duty = new Duty(name, "testing the " + name.replace('_', ' '), () -> probe(onRecovery))
                 .every(Duration.ofSeconds(30))
                 .retryAfter(Duration.ofMillis(100), Duration.ofSeconds(10))
                 .stoppedByOwner();
-        tests = duty;
+        probeTask = duty;
         return duty;
     }
 
-    /** Starts the regular tests, so that an outage shows although nothing is signed. */
+    /**
+     * Starts periodic probes, so that an outage is reported even while nothing is being signed. The call that starts
+     * them waits briefly for the first result.
+     */
     void keepTesting() {
-        Duty watching = tests;
-        if (watching == null || !watching.start()) {
+        Duty task = probeTask;
+        if (task == null || !task.start()) {
             return;
         }
-        watching.wake();
+        task.wake();
         try {
-            if (!tested.await(FIRST_TEST_MILLIS, TimeUnit.MILLISECONDS)) {
+            if (!firstProbeDone.await(FIRST_PROBE_MILLIS, TimeUnit.MILLISECONDS)) {
                 LOG.debug("the signer {} has not answered yet", holder);
             }
         } catch (InterruptedException e) {
@@ -193,28 +210,28 @@ final class ExternalSigner implements KeyHolder {
         }
     }
 
-    /** Ends the tests after the current one, without waiting for that. */
+    /** Cancels the probes, without waiting for one that is in progress. */
     void stop() {
-        Duty watching = tests;
-        if (watching != null) {
-            watching.cancel();
+        Duty task = probeTask;
+        if (task != null) {
+            task.cancel();
         }
     }
 
-    private StepResult test(Runnable back) throws CannotSignException {
+    private StepResult probe(Runnable onRecovery) throws CannotSignException {
         try {
             List<byte[]> keys = list();
-            byte[] used = usedLast;
+            byte[] used = lastUsedKey;
             KeyHolder.test(holder, used != null && has(used) ? used : keys.get(keys.size() - 1));
         } catch (IOException | RuntimeException | OutOfMemoryError e) {
-            throw new CannotSignException(failed(e), e);
+            throw new CannotSignException(recordFailure(e), e);
         } finally {
-            tested.countDown();
+            firstProbeDone.countDown();
         }
         if (failure != null) {
             failure = null;
             LOG.info("the signer {} works again", holder);
-            back.run();
+            onRecovery.run();
         }
         return StepResult.DONE;
     }

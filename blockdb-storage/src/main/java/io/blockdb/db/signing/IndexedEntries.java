@@ -16,19 +16,25 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rebuilds the leaf of a ledger entry from the index, without reading its block.
+ * Reconstructs the Merkle leaf of a ledger entry from the index, without reading the entry's block.
  *
- * <p>It only handles a put whose value may be shown. System tables (which include the withheld ones), deletes, erased
- * values and every failure are left to the code in {@link ReceiptFactory} that reads the block, which applies the rules
- * and reports the errors.
+ * <p>It handles only a put whose value may be disclosed. For system tables (which include those with withheld values),
+ * deletes, erased values and any failure, {@link ReceiptFactory} falls back to reading the block. That path decides
+ * what to disclose, and reports errors.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 record IndexedEntries(OpenLedger open) {
-    /** Rebuilding a leaf hashes the value once more. For a longer value, reading the block is usually cheaper. */
+    /**
+     * The longest value, in bytes, whose leaf is reconstructed. Reconstruction hashes the value again, so for a longer
+     * one, reading the block is usually cheaper.
+     */
     private static final int VALUE_LENGTH_MAX = 16 << 10;
 
-    /** The entry with a sequence, or null unless the index and the arguments yield a leaf with the expected hash. */
+    /**
+     * Reconstructs the entry with this sequence from the index and the given author. Returns null if that fails, or if
+     * the leaf's hash is not {@code expected}.
+     */
     StateProof.@Nullable Entry rebuild(TableName table, byte[] key, long sequence, String author, Hash expected) {
         try {
             IndexHit hit = table.isSystem() ? null : open.index().get(table, key, sequence);
@@ -65,14 +71,15 @@ record IndexedEntries(OpenLedger open) {
         if (indexed.isDelete() || indexed.valueLength() > VALUE_LENGTH_MAX) {
             return null;
         }
-        // An erased value matches its hash until it is overwritten, so no later check would catch it.
+        // An erased value still matches its hash until it is overwritten, so comparing hashes would not keep it from
+        // being disclosed.
         if (indexed.isSalted() && open.isErased(sequence)) {
             return null;
         }
-        ValueLocation place = indexed.place();
-        StoredValue stored = place == null
+        ValueLocation location = indexed.place();
+        StoredValue stored = location == null
                 ? StoredValue.unsalted(indexed.inlineValue())
-                : open.ledger().value(place);
+                : open.ledger().value(location);
         return stored.isErased() ? null : stored;
     }
 }

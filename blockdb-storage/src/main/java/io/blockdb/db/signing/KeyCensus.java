@@ -6,19 +6,20 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the other members of a cluster have said about their private keys. This decides which keys are lost.
+ * The responses of the other cluster members to a query about which private keys they hold. It determines which keys
+ * are lost.
  *
- * <p>The name in a key's entry does not say who has the key: a directory may have been copied, restored or given to
- * another member. So a key is lost only if every member has answered, and none has it.
+ * <p>The member name in a key's entry does not identify the holder, because a data directory may have been copied,
+ * restored or given to another member. So a key is lost only if every member has responded, and none holds it.
  *
- * @param others the other members; empty for a database that runs alone
+ * @param others the other members; empty for a standalone database
  */
 public record KeyCensus(List<Member> others) {
     /**
-     * The answer of one member.
+     * One member's response.
      *
-     * @param held the ids of the active keys whose private side it has; null if that is not known
-     * @param signs whether it can sign with a key that verifiers can follow
+     * @param held the ids of the active keys whose private key the member holds; null if unknown
+     * @param signs whether the member can sign, with a key that is the ledger's first or was endorsed by an older one
      */
     public record Member(String name, @Nullable Set<String> held, boolean signs) {}
 
@@ -26,7 +27,7 @@ public record KeyCensus(List<Member> others) {
         others = List.copyOf(others);
     }
 
-    /** The name of another member that can sign, and so can introduce a new key. Null if there is none. */
+    /** Returns the name of another member that can sign, and so can endorse a new key; null if there is none. */
     public @Nullable String signer() {
         return others.stream()
                 .filter(Member::signs)
@@ -35,7 +36,10 @@ public record KeyCensus(List<Member> others) {
                 .orElse(null);
     }
 
-    /** The members that may have any key, because they have not answered. */
+    /**
+     * Returns the names of the members whose keys are unknown, usually because they did not respond. They may hold any
+     * key.
+     */
     List<String> silent() {
         return others.stream()
                 .filter(member -> member.held() == null)
@@ -43,7 +47,7 @@ public record KeyCensus(List<Member> others) {
                 .toList();
     }
 
-    /** The other members that have the private side of a key. */
+    /** Returns the names of the other members that hold the private key of {@code key}. */
     public List<String> holders(LedgerKey key) {
         return others.stream()
                 .filter(member -> member.held() != null
@@ -53,10 +57,11 @@ public record KeyCensus(List<Member> others) {
     }
 
     /**
-     * The keys that may be retired without an operator. None may while no member can sign: they are then the last keys
-     * that verifiers can know, and somebody may still put one back.
+     * Returns those {@code missing} keys that no member holds, and that may therefore be retired automatically. The
+     * result is empty while any member's keys are unknown. It is also empty while no member can sign: the keys are then
+     * the last ones that verifiers know, and an operator may still restore one.
      *
-     * @param missing active keys whose private side this member does not have
+     * @param missing active keys whose private key this member does not hold
      * @param signsHere whether this member can sign
      */
     public List<LedgerKey> lost(List<LedgerKey> missing, boolean signsHere) {

@@ -30,18 +30,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The private keys: {@code keys/KEYID.pem} in the data directory, and the configured file, and the configured signers.
- * Keys are never deleted, and their content is never shown. Only the options name a signer, never the directory.
+ * Gives access to a node's private keys, in three places: the files {@code keys/KEYID.pem} in the data directory, the
+ * configured key file (the <i>given</i> key), and the configured external signers. Keys are never deleted, and their
+ * content never appears in a message. A signer is selected only by the options, never by the data directory, which may
+ * be untrusted.
  *
- * <p>Threading: any thread; only one at a time may write.
+ * <p>Threading: any thread may read, but only one at a time may write.
  */
 public final class KeyFiles {
-    /** A private key file has about 120 bytes. */
+    /** The size limit for a private key file, in bytes. A real one has about 120. */
     private static final int LENGTH_MAX = 64 << 10;
 
     private static final Pattern PEM = Pattern.compile("-----BEGIN PRIVATE KEY-----[^-]*+-----END PRIVATE KEY-----");
 
-    /** First byte of DER: a sequence. */
+    /** The ASN.1 tag SEQUENCE, with which a DER-encoded key begins. */
     private static final byte DER_SEQUENCE = 0x30;
 
     private static final String ENDING = ".pem";
@@ -51,33 +53,34 @@ public final class KeyFiles {
 
     private final FileSystem fileSystem;
     private final Path directory;
-    private volatile @Nullable Path given;
+    private volatile @Nullable Path configuredFile;
     private final @Nullable ExternalSigner signer;
     private final List<ExternalSigner> signers;
 
-    /** Null if these keys sign nothing. */
-    private final @Nullable CompromisedKeys thefts;
+    /** The ledger's compromised keys, which must not sign; null if this instance is not used for signing. */
+    private final @Nullable CompromisedKeys compromisedKeys;
 
     /**
-     * The text that was read last, and its key. The file is read for each signature, but parsing takes a millisecond.
+     * A one-entry cache from PEM text to its parsed key. The key file is reread for each signature, but parsing it
+     * takes a millisecond.
      */
     private volatile Map.@Nullable Entry<String, SigningKey> parsed;
 
-    /** The last result of {@link #verifierKey}. */
+    /** A one-entry cache for {@link #verifierKey}: its last private key and result. */
     private volatile Map.@Nullable Entry<SigningKey, VerifierKey> derived;
 
-    private KeyFiles(Path directory, Options options, @Nullable CompromisedKeys thefts) {
-        this.thefts = thefts;
+    private KeyFiles(Path directory, Options options, @Nullable CompromisedKeys compromisedKeys) {
+        this.compromisedKeys = compromisedKeys;
         this.fileSystem = options.environment().fileSystem();
         this.directory = directory;
-        this.given = options.signingKey();
-        this.signer = outside(options.signer(), options);
-        this.signers = Stream.of(signer, outside(options.previousSigner(), options))
+        this.configuredFile = options.signingKey();
+        this.signer = externalSigner(options.signer(), options);
+        this.signers = Stream.of(signer, externalSigner(options.previousSigner(), options))
                 .filter(Objects::nonNull)
                 .toList();
     }
 
-    private static @Nullable ExternalSigner outside(@Nullable KeyHolder holder, Options options) {
+    private static @Nullable ExternalSigner externalSigner(@Nullable KeyHolder holder, Options options) {
         return holder == null || options.readOnly() ? null : new ExternalSigner(holder);
     }
 
@@ -85,25 +88,29 @@ public final class KeyFiles {
         return new KeyFiles(directory.keys(), options, null);
     }
 
-    /** The keys with which an open database signs. */
-    static KeyFiles toSign(DataDirectory directory, Options options, CompromisedKeys thefts) {
-        return new KeyFiles(directory.keys(), options, options.readOnly() ? null : thefts);
+    /**
+     * Creates the instance with which an open database signs. Unless the database is read-only, it recognises
+     * compromised keys.
+     */
+    static KeyFiles toSign(DataDirectory directory, Options options, CompromisedKeys compromisedKeys) {
+        return new KeyFiles(directory.keys(), options, options.readOnly() ? null : compromisedKeys);
     }
 
-    /** The key files of the database in a directory. */
+    /** Creates an instance for the database whose data directory is {@code root}. */
     public static KeyFiles in(Path root, Options options) {
         return new KeyFiles(DataDirectory.keysIn(root), options, null);
     }
 
-    /** The key files in any folder. */
+    /** Creates an instance for the key files in an arbitrary directory. */
     public static KeyFiles at(Path folder, Options options) {
         return new KeyFiles(folder, options, null);
     }
 
     /**
-     * Whether the data directory, the configured file or a signer has the private side of a key.
+     * Returns whether the data directory, the configured key file or an external signer has the private key of
+     * {@code key}.
      *
-     * @throws CannotSignException if a signer has never answered, so that this is unknown
+     * @throws CannotSignException if the key is not found and an external signer is down, so that the result is unknown
      */
     public boolean holds(VerifierKey key) throws IOException {
         learn();
@@ -114,18 +121,24 @@ public final class KeyFiles {
         return false;
     }
 
-    /** Whether a private key must not be used, wherever it is. */
+    /**
+     * Returns whether a key was reported as compromised, and so must not sign. Always false if this instance is not
+     * used for signing.
+     */
     boolean isStolen(VerifierKey key) throws IOException {
-        return thefts != null && thefts.has(key.keyId());
+        return compromisedKeys != null && compromisedKeys.has(key.keyId());
     }
 
-    /** Whether the configured file has this key. */
+    /** Returns whether the configured key file contains the private key of {@code key}. */
     boolean isGiven(VerifierKey key) throws IOException {
         SigningKey configured = readGiven();
         return configured != null && configured.verifierKey(key.origin()).equals(key);
     }
 
-    /** As {@link SigningKey#verifierKey}, without testing the same public key for every signature. */
+    /**
+     * Returns {@link SigningKey#verifierKey}, and caches the result to avoid validating the same public key for every
+     * signature.
+     */
     VerifierKey verifierKey(SigningKey key, Origin origin) {
         Map.Entry<SigningKey, VerifierKey> known = derived;
         if (known == null
@@ -137,29 +150,33 @@ public final class KeyFiles {
         return known.getValue();
     }
 
-    /** The configured signer, or null. */
+    /** Returns the configured external signer, or null if there is none or the database is read-only. */
     @Nullable
     ExternalSigner signer() {
         return signer;
     }
 
-    /** The signer and the previous signer, as far as they are configured. */
+    /** Returns the configured external signers: the current one, then the previous one. Either may be absent. */
     List<ExternalSigner> signers() {
         return signers;
     }
 
-    /** Asks the signers for their public keys, unless they have told them. */
+    /** Fetches the public keys of each external signer, unless they are cached. */
     void learn() {
         signers().forEach(ExternalSigner::learn);
     }
 
-    /** The signer that is known to have a key, or null. Calls none. */
+    /** Returns the external signer whose cached public keys include {@code key}, or null. Calls no signer. */
     @Nullable
     ExternalSigner outsideWith(VerifierKey key) {
         return signers().stream().filter(each -> each.has(key)).findFirst().orElse(null);
     }
 
-    /** @throws CannotSignException if the last call of a signer failed */
+    /**
+     * Fails fast if any external signer is considered down.
+     *
+     * @throws CannotSignException if the last call or probe of a signer failed
+     */
     void requireSignersWorking() throws CannotSignException {
         for (ExternalSigner each : signers()) {
             each.requireWorking();
@@ -167,9 +184,10 @@ public final class KeyFiles {
     }
 
     /**
-     * The newest key of the configured signer, or else the key in the configured file. Null if neither is configured.
+     * Returns the newest public key of the external signer or, without a signer, that of the configured key file.
+     * Returns null if neither is configured.
      *
-     * @throws CannotSignException if it cannot sign with that key now
+     * @throws CannotSignException if that key cannot sign at present
      */
     @Nullable
     VerifierKey configuredKey(Origin origin) throws IOException {
@@ -178,15 +196,18 @@ public final class KeyFiles {
     }
 
     /**
-     * The newest key of the configured signer, or null if none is configured.
+     * Returns the newest public key of the external signer, or null if none is configured.
      *
-     * @throws CannotSignException if it cannot sign with that key now
+     * @throws CannotSignException if the signer cannot sign with that key at present
      */
     public @Nullable VerifierKey newestOfSigner(Origin origin) throws IOException {
         return signer == null ? null : VerifierKey.of(origin, signer.newest());
     }
 
-    /** Renames the file of a key, so that it is not used. Returns whether there was one. */
+    /**
+     * Takes a key out of use by renaming its file to {@code KEYID.pem.unused}. Returns false if there is no such key
+     * file.
+     */
     public boolean archive(String keyId) throws IOException {
         if (!has(keyId)) {
             return false;
@@ -203,30 +224,30 @@ public final class KeyFiles {
         return SigningKey.of(seed);
     }
 
-    /** The configured file, or null. */
+    /** Returns the path of the configured key file; null if there is none, or after {@link #leaveGiven}. */
     @Nullable
     Path given() {
-        return given;
+        return configuredFile;
     }
 
-    /** Ignores the configured file from now on, because its key was replaced by one in the data directory. */
+    /** Ignores the configured key file from now on. Called when a key in the data directory has replaced that key. */
     void leaveGiven() {
-        given = null;
+        configuredFile = null;
     }
 
-    /** The path of a key in the data directory. */
+    /** Returns the path of a key's file in the key directory, whether or not it exists. */
     public Path path(String keyId) {
         return directory.resolve(keyId + ENDING);
     }
 
     /**
-     * The key in the configured file, or null if none is configured.
+     * Reads the private key in the configured key file. Returns null if none is configured.
      *
-     * @throws CannotSignException if the file contains no key
+     * @throws CannotSignException if the file is missing or contains no valid key
      */
     @Nullable
     public SigningKey readGiven() throws IOException {
-        Path file = given;
+        Path file = configuredFile;
         if (file == null) {
             return null;
         }
@@ -237,7 +258,7 @@ public final class KeyFiles {
         return read(file);
     }
 
-    /** Whether the data directory has a file for a key. */
+    /** Returns whether the key directory has a file for this key id. */
     boolean has(String keyId) throws IOException {
         return fileSystem.exists(path(keyId));
     }
@@ -258,9 +279,10 @@ public final class KeyFiles {
     }
 
     /**
-     * The keys in all files of the folder, whatever their names. If it is a file instead, its key.
+     * Reads the private keys from all files in the key directory, whatever their names. If the directory's path names a
+     * file instead, reads the keys in that file.
      *
-     * @throws CannotSignException if that one file contains no key
+     * @throws CannotSignException if that single file contains no key
      */
     public List<SigningKey> readAll() throws IOException {
         if (!fileSystem.isDirectory(directory)) {
@@ -274,7 +296,10 @@ public final class KeyFiles {
         return keys;
     }
 
-    /** The keys in a file that people may have joined from several, with remarks between them. */
+    /**
+     * Reads all private keys in a file, which a user may have concatenated from several PEM files, with other text in
+     * between. Stops without an error at the first malformed key.
+     */
     private List<SigningKey> readEach(Path file) throws IOException {
         List<SigningKey> keys = new ArrayList<>();
         if (fileSystem.exists(file) && !fileSystem.isDirectory(file)) {
@@ -289,7 +314,7 @@ public final class KeyFiles {
         return keys;
     }
 
-    /** The key in a file, or null if there is no such file or it contains something else. */
+    /** Returns the private key in a file, or null if the file is missing or contains something else. */
     public @Nullable SigningKey readIfKey(Path file) throws IOException {
         try {
             return fileSystem.exists(file) && !fileSystem.isDirectory(file) ? read(file) : null;
@@ -298,7 +323,7 @@ public final class KeyFiles {
         }
     }
 
-    /** Creates the folder, unless it exists. */
+    /** Durably creates the key directory, unless it exists. */
     public void createFolder() throws IOException {
         Path parent = directory.toAbsolutePath().getParent();
         if (parent != null && !fileSystem.isDirectory(directory)) {
@@ -335,7 +360,7 @@ public final class KeyFiles {
         }
     }
 
-    /** The PEM text of a key file, which may be DER, or a text that an editor has saved. */
+    /** Converts the bytes of a key file to PEM text. They may be DER, or PEM as a text editor has saved it. */
     public static String pem(byte[] file) {
         return file.length > 0 && file[0] == DER_SEQUENCE ? pemOf(file) : KeyFileText.decode(file);
     }
@@ -346,8 +371,8 @@ public final class KeyFiles {
     }
 
     /**
-     * Writes a new key, readable only by its owner, and syncs it. The file gets its name when it is complete, because a
-     * backup or a verification may read the directory meanwhile.
+     * Durably writes a new private key, readable only by its owner. It is written to a temporary file and then renamed,
+     * because a backup or verification may read the directory concurrently.
      */
     public void write(String keyId, SigningKey key) throws IOException {
         byte[] pem = key.toPem().getBytes(StandardCharsets.US_ASCII);
@@ -355,8 +380,8 @@ public final class KeyFiles {
     }
 
     /**
-     * The public keys of all private keys in the data directory, as keys of a ledger. Skips files that are not keys or
-     * cannot be read.
+     * Returns the public keys of all {@code .pem} files in the key directory, named after the ledger {@code origin}.
+     * Skips files that are not keys, or that this user may not read.
      */
     public List<VerifierKey> verifierKeys(Origin origin) throws IOException {
         List<VerifierKey> keys = new ArrayList<>();
@@ -373,8 +398,8 @@ public final class KeyFiles {
     }
 
     /**
-     * A key that was generated for this ledger but has no entry in it, or null. An interrupted rotation leaves such a
-     * key. Skips files that are not keys, are stolen or belong to another ledger.
+     * Returns a private key that was generated for this ledger but has no entry in {@code _keys}, as an interrupted
+     * rotation leaves behind; null if there is none. Skips invalid files, compromised keys and keys of other ledgers.
      */
     @Nullable
     SigningKey unpublished(LedgerKeys keys) throws IOException {

@@ -22,27 +22,31 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Changes the signing key.
- *
+ * Rotates the signing key. The database can sign after each step:
  * <ol>
- *   <li>Write the new key to disk: a generated one, or use the one of the configured signer or file. A crash leaves the
- *       file, and the next rotation uses it.
- *   <li>Commit its entry in {@code _keys}. The old key keeps signing. After a crash the next rotation continues here.
- *   <li>Have the old key sign a checkpoint that covers this entry. This is the handover. Preparing a key ends here.
- *   <li>Retire the old key with an entry. From then on the new key signs.
+ *   <li>Generate the new key and write it to disk, or take it from the external signer or the configured key file.
+ *       After a crash, the next rotation reuses the file.
+ *   <li>Commit the key's entry in {@code _keys}. The old key keeps signing. After a crash, the next rotation resumes
+ *       from here.
+ *   <li>Have the old key sign a checkpoint that covers this entry. This endorsement is the <i>handover</i>.
+ *       {@link #prepare} stops here.
+ *   <li>Commit an entry that retires the old key. From then on the new key signs.
  * </ol>
  *
- * <p>If no key can sign any more, one batch adds the new key and retires the others, and verifiers must be given the
- * new key. If the anchor is unknown or belongs to another history, the new key starts a new anchor, and the old one is
- * kept beside it.
+ * <p>If no key can sign any more, {@link #replaceLost} adds the new key and retires the others in one batch, and
+ * verifiers must be given the new key directly. If the anchor file is unusable or the ledger does not extend its
+ * checkpoint, a new anchor file is started, and the old one is kept beside it.
  *
- * <p>In a cluster, {@link KeyCensus} decides which keys are lost. Only an operator retires keys while no member can
- * sign.
+ * <p>In a cluster, {@link KeyCensus} determines which keys are lost. While no member can sign, only an operator may
+ * retire keys.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe. {@link SigningService} serialises the calls.
  */
 final class KeyRotator {
-    /** The command line knows this refusal by its first words, also from a server of an older release. */
+    /**
+     * The start of the message that rejects replacing a key that is not lost. The command line matches these words,
+     * also in responses of older servers, so they must not change.
+     */
     private static final String NOTHING_LOST = "no key is lost";
 
     private final OpenLedger open;
@@ -69,19 +73,25 @@ final class KeyRotator {
         this.replication = replication;
     }
 
-    /** As {@code BlockDb.prepareKey}. */
+    /**
+     * Adds the next signing key and has the old key endorse it, without retiring the old key. Repeating the call
+     * returns the same key.
+     */
     KeyRotation prepare(String author) throws IOException {
         NextKey next = introduceNext(author, true);
         return new KeyRotation(next.key().key(), List.of(), next.handover());
     }
 
-    /** As {@code BlockDb.rotateKey}. */
+    /**
+     * Completes a key rotation: adds and endorses a new key unless one is prepared, and then retires this node's older
+     * keys.
+     */
     KeyRotation rotate(String author) throws IOException {
         NextKey next = introduceNext(author, false);
         LedgerKey added = next.key();
         LedgerKeys keys = checkpointer.keys();
-        // Another member may hold a key that has this member's name.
-        List<LedgerKey> retired = (isAlone() ? keys.active() : availableKeys(keys))
+        // In a cluster, retire only keys that this member holds: another member may hold a key with this member's name.
+        List<LedgerKey> retired = (isStandalone() ? keys.active() : availableKeys(keys))
                 .stream().filter(key -> key.sequence() < added.sequence()).toList();
         writes.commit(retirements(retired), author);
         if (checkpointer.files().has(added.key().keyId())) {
@@ -91,20 +101,30 @@ final class KeyRotator {
         return new KeyRotation(added.key(), retired.stream().map(LedgerKey::key).toList(), next.handover());
     }
 
-    /** @param handover null if no older key has signed its entry */
+    /**
+     * A key that was added to the ledger to succeed the signing key.
+     *
+     * @param handover the receipt of the key's entry under a checkpoint signed by an older key; null if no older key
+     *     signed the checkpoint
+     */
     private record NextKey(LedgerKey key, @Nullable Receipt handover) {}
 
     /**
-     * Takes those of the first three steps that are left.
+     * Generates the next key, commits its entry and has the old key endorse it, skipping the steps that an earlier call
+     * completed.
      *
-     * @param prefersConfigured whether a new key in the settings takes the place of one that was prepared before
+     * @param prefersConfigured whether a newly configured key takes precedence over one that was prepared earlier
      */
     private NextKey introduceNext(String author, boolean prefersConfigured) throws IOException {
         open.checkWritable();
         KeyFiles files = checkpointer.files();
         ExternalSigner signer = files.signer();
         if (signer != null) {
-            byte[] unused = signer.newest(); // It may have a new key. An interrupted rotation also needs it working.
+            byte[] unused =
+                    signer
+                            .newest(); // Refresh the signer's keys, since it may have a new one. This also fails early
+                                       // if it is
+            // down.
         }
         LedgerKeys keys = checkpointer.keysToSign();
         Checkpointer.SignedCheckpoint newest = checkpointer.newest();
@@ -113,7 +133,7 @@ final class KeyRotator {
         KeyHolder.test(old.holder(), old.key().key().publicKey());
         LedgerKey prepared = prefersConfigured && isConfiguredKeyNew(keys) ? null : prepared(keys, old.key());
         LedgerKey added = prepared != null ? prepared : add(keys, nameAfter(old.key()), List.of(), author);
-        requireReadable(added); // The old key must not be retired for one that cannot sign.
+        requireReadable(added); // The old key must not be retired in favour of a key that cannot sign.
         Checkpoint cover = before;
         if (cover == null || cover.treeSize() <= added.height()) {
             cover = checkpointer.checkpoint();
@@ -126,14 +146,15 @@ final class KeyRotator {
         return new NextKey(added, signedByOlder ? receipts.of(added.sequence(), cover) : null);
     }
 
-    /** The key that an earlier call has added and that waits for the last step, or null. */
+    /** Returns the key that an earlier call added and whose predecessor is not retired yet, or null. */
     private @Nullable LedgerKey prepared(LedgerKeys keys, LedgerKey signing) throws IOException {
         LedgerKey newest = null;
         for (LedgerKey key : availableKeys(keys)) {
             newest = keys.succeeds(key, signing) ? key : newest;
         }
-        // A prepared key signs early if the old one is lost. A member retires that one by itself.
-        boolean signsEarly = isAlone()
+        // If the old private key is lost, the prepared key is already signing, and the rotation still has to retire the
+        // old one. A cluster member does that automatically.
+        boolean signsEarly = isStandalone()
                 && keys.active().stream()
                         .anyMatch(
                                 old -> keys.succeeds(signing, old) && old.node().equals(signing.node()));
@@ -146,18 +167,22 @@ final class KeyRotator {
     }
 
     /**
-     * The name for the successor of a key. Verifiers count the keys of one name as one signer, and both keys are active
-     * for a while. So the name stays, unless it is that of another member.
+     * Returns the node name for the successor of a key. Both keys are active for a while, and verifiers count the keys
+     * of one name as one signer. So the successor inherits the old name, unless that is another member's.
      */
     private String nameAfter(LedgerKey old) {
         return replication.get().otherNodes().contains(old.node()) ? node : old.node();
     }
 
-    private boolean isAlone() {
+    private boolean isStandalone() {
         return replication.get().otherNodes().isEmpty();
     }
 
-    /** @throws CannotSignException if the data directory has a file for the key, but with something else in it */
+    /**
+     * Checks that the key's file in the data directory, if there is one, contains that key.
+     *
+     * @throws CannotSignException if the file contains something else
+     */
     private void requireReadable(LedgerKey key) throws IOException {
         if (checkpointer.files().has(key.key().keyId())) {
             SigningKey unused =
@@ -165,7 +190,10 @@ final class KeyRotator {
         }
     }
 
-    /** The rotation is complete. An outage of the new signer must not keep its result from the caller. */
+    /**
+     * Signs a checkpoint after a completed key change, but ignores an outage of the external signer, so that the caller
+     * still gets the result of the change.
+     */
     private void signIfPossible() throws IOException {
         try {
             checkpointer.checkpoint();
@@ -177,7 +205,7 @@ final class KeyRotator {
         }
     }
 
-    /** The active keys of this node whose private side is there, and was not stolen. */
+    /** Returns this node's active keys whose private key is available and not compromised, oldest first. */
     private List<LedgerKey> availableKeys(LedgerKeys keys) throws IOException {
         SigningKey given = checkpointer.files().readGiven();
         String givenId = given == null ? "" : given.verifierKey(keys.origin()).keyId();
@@ -196,24 +224,30 @@ final class KeyRotator {
         return found;
     }
 
-    /** As {@code BlockDb.addNodeKey}. */
+    /**
+     * Adds a key for a cluster member that has no usable one. If the member can sign, retires any lost keys that bear
+     * its name instead.
+     *
+     * @return the height of a block that another member's checkpoint must cover before this member can sign; -1 if it
+     *     can sign already
+     */
     long addNodeKey() throws IOException {
         open.checkWritable();
         LedgerKeys keys = checkpointer.keysToSign();
-        List<LedgerKey> atHand = availableKeys(keys);
-        if (atHand.isEmpty()) {
+        List<LedgerKey> available = availableKeys(keys);
+        if (available.isEmpty()) {
             return addFirstKey(keys).height();
         }
         if (checkpointer.needsAnchorOfOthers()) {
             return open.ledger().syncedBlocks() - 1;
         }
-        LedgerKey own = atHand.get(0);
+        LedgerKey own = available.get(0);
         if (!keys.maySign(own, signedSize())) {
             return own.height();
         }
         requireReadable(own);
-        List<LedgerKey> missing = missing(keys, atHand);
-        if (!missing.isEmpty() && !isAlone()) {
+        List<LedgerKey> missing = missing(keys, available);
+        if (!missing.isEmpty() && !isStandalone()) {
             checkpointer.files().requireSignersWorking();
             List<LedgerKey> lost = replication.get().census().lost(missing, true);
             if (!lost.isEmpty()) {
@@ -223,9 +257,9 @@ final class KeyRotator {
         return -1;
     }
 
-    /** Adds a key for a member that has none, if another member can introduce it. */
+    /** Adds a key for a member that has none. Fails unless another member can sign, and so endorse the key. */
     private LedgerKey addFirstKey(LedgerKeys keys) throws IOException {
-        checkpointer.files().requireSignersWorking(); // A key that cannot be reached is not lost.
+        checkpointer.files().requireSignersWorking(); // A key in an unreachable signer must not be treated as lost.
         KeyCensus census = replication.get().census();
         if (!census.others().isEmpty()) {
             checkpointer.beginIfMissing(keys.origin());
@@ -240,10 +274,10 @@ final class KeyRotator {
         return add(keys, node, census.lost(missing(keys, List.of()), false), "");
     }
 
-    /** The active keys that have this node's name, but whose private side it does not have. */
-    private List<LedgerKey> missing(LedgerKeys keys, List<LedgerKey> atHand) {
+    /** Returns the active keys that bear this node's name, but are not among the {@code available} ones. */
+    private List<LedgerKey> missing(LedgerKeys keys, List<LedgerKey> available) {
         return keys.active().stream()
-                .filter(key -> key.node().equals(node) && !atHand.contains(key))
+                .filter(key -> key.node().equals(node) && !available.contains(key))
                 .toList();
     }
 
@@ -252,7 +286,7 @@ final class KeyRotator {
         return newest == null ? 0 : newest.checkpoint().treeSize();
     }
 
-    /** Adds a new key under a name, and retires others in the same batch. */
+    /** Adds a new key under the node name {@code name}, and retires the {@code lost} keys in the same batch. */
     private LedgerKey add(LedgerKeys keys, String name, List<LedgerKey> lost, String author) throws IOException {
         VerifierKey key = newKey(keys);
         List<Operation> operations = new ArrayList<>();
@@ -266,36 +300,41 @@ final class KeyRotator {
         return added;
     }
 
-    /** As {@code BlockDb.replaceLostKey}. */
+    /**
+     * Adds a new key and retires the unusable ones when this node cannot sign, because its private keys are lost or its
+     * anchor file is unusable. In the latter case, it also starts a new anchor file.
+     */
     KeyRotation replaceLost(String author) throws IOException {
         open.checkWritable();
         ExternalSigner signer = checkpointer.files().signer();
         if (signer != null) {
-            byte[] unused = signer.newest(); // It may have a new key, or have lost one.
+            byte[] unused = signer.newest(); // Refresh the signer's keys, since it may have gained or lost one.
         }
         KeyCensus census = replication.get().census();
         LedgerKeys keys = checkpointer.keysToSign();
-        String helper = census.signer();
-        if (helper != null && availableKeys(keys).isEmpty()) {
-            checkpointer.beginIfMissing(keys.origin()); // A new member has not lost its anchor.
+        String signingMember = census.signer();
+        if (signingMember != null && availableKeys(keys).isEmpty()) {
+            checkpointer.beginIfMissing(
+                    keys.origin()); // A new member never had an anchor file, so a missing one is not a loss.
         }
-        boolean forget = !knowsWhatWasSigned(keys);
-        List<LedgerKey> lost = helper == null ? allActive(keys, census) : lostHere(keys, census, forget);
+        boolean anchorUnusable = !isAnchorUsable(keys);
+        List<LedgerKey> lost = signingMember == null ? allActive(keys, census) : lostHere(keys, census, anchorUnusable);
         VerifierKey key = add(keys, node, lost, author).key();
         if (checkpointer.files().has(key.keyId())) {
             checkpointer.files().leaveGiven();
         }
-        if (forget) {
+        if (anchorUnusable) {
             checkpointer.startAnew(key);
         }
-        if (helper == null) {
-            signIfPossible(); // Otherwise the new key first needs its introduction.
+        if (signingMember == null) {
+            signIfPossible(); // With another member that can sign, the new key must wait for its endorsement.
         }
         return new KeyRotation(key, lost.stream().map(LedgerKey::key).toList(), null);
     }
 
     /**
-     * The keys to retire if no member can sign. A new key signs without an introduction only if no older one is left.
+     * Returns all active keys, to be retired when no member can sign. A new key may sign without an endorsement only if
+     * no older key stays active. Fails while any member's keys are unknown.
      */
     private static List<LedgerKey> allActive(LedgerKeys keys, KeyCensus census) throws CannotSignException {
         if (!census.silent().isEmpty()) {
@@ -307,27 +346,27 @@ final class KeyRotator {
     }
 
     /**
-     * The keys to retire if only this member cannot sign.
+     * Returns the keys to retire when this member cannot sign, but another one can.
      *
-     * @param forget whether its anchor is unusable
-     * @throws IllegalArgumentException if it only waits for its key
+     * @param anchorUnusable whether this member's anchor file is missing, invalid or from a forked history
+     * @throws IllegalArgumentException if the member is merely waiting for its key to be added or endorsed
      */
-    private List<LedgerKey> lostHere(LedgerKeys keys, KeyCensus census, boolean forget) throws IOException {
-        List<LedgerKey> atHand = availableKeys(keys);
-        if (!forget && (atHand.isEmpty() || !keys.maySign(atHand.get(0), signedSize()))) {
+    private List<LedgerKey> lostHere(LedgerKeys keys, KeyCensus census, boolean anchorUnusable) throws IOException {
+        List<LedgerKey> available = availableKeys(keys);
+        if (!anchorUnusable && (available.isEmpty() || !keys.maySign(available.get(0), signedSize()))) {
             throw new IllegalArgumentException(
                     NOTHING_LOST + ": member " + census.signer() + " can sign, so this member gets a key by itself");
         }
-        return Stream.concat(atHand.stream(), census.lost(missing(keys, atHand), false).stream())
+        return Stream.concat(available.stream(), census.lost(missing(keys, available), false).stream())
                 .toList();
     }
 
     /**
-     * Whether the anchor is usable.
+     * Returns whether the anchor file is valid and the ledger extends its checkpoint.
      *
-     * @throws IllegalArgumentException if it is, and a key can sign, so that nothing is lost
+     * @throws IllegalArgumentException if that is so and a key can sign, so that there is nothing to replace
      */
-    private boolean knowsWhatWasSigned(LedgerKeys keys) throws IOException {
+    private boolean isAnchorUsable(LedgerKeys keys) throws IOException {
         Checkpointer.SignedCheckpoint newest;
         try {
             newest = checkpointer.newest();
@@ -335,16 +374,16 @@ final class KeyRotator {
             checkpointer.requireMemoryReachable();
             return false;
         }
-        LedgerKey there;
+        LedgerKey usable;
         try {
-            there = SigningKeySelector.chooseOlder(
+            usable = SigningKeySelector.chooseOlder(
                             checkpointer.files(), keys, newest == null ? null : newest.checkpoint())
                     .key();
         } catch (CannotSignException e) {
             return true;
         }
-        throw new IllegalArgumentException(NOTHING_LOST + ": key " + there.key().keyId()
-                + " can sign; 'key rotate' replaces it in a way that verifiers can follow");
+        throw new IllegalArgumentException(NOTHING_LOST + ": key "
+                + usable.key().keyId() + " can sign; 'key rotate' replaces it in a way that verifiers can follow");
     }
 
     private List<Operation> retirements(List<LedgerKey> keys) {
@@ -356,8 +395,8 @@ final class KeyRotator {
     }
 
     /**
-     * Returns a key that the ledger never had: the configured one, one that an interrupted rotation left, or a new one.
-     * With a signer it is never a key file.
+     * Returns a key that the ledger has never had: the configured one, one left by an interrupted rotation, or a newly
+     * generated one. If an external signer is configured, the key always comes from it.
      */
     private VerifierKey newKey(LedgerKeys keys) throws IOException {
         KeyFiles files = checkpointer.files();
@@ -377,10 +416,10 @@ final class KeyRotator {
             return left.verifierKey(origin);
         }
         for (; ; ) {
-            SigningKey drawn = KeyFiles.generate(environment.randomness());
-            VerifierKey key = drawn.verifierKey(origin);
+            SigningKey generated = KeyFiles.generate(environment.randomness());
+            VerifierKey key = generated.verifierKey(origin);
             if (keys.find(key.keyId()) == null && !files.has(key.keyId())) {
-                files.write(key.keyId(), drawn);
+                files.write(key.keyId(), generated);
                 return key;
             }
         }

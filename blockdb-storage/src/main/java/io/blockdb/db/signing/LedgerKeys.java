@@ -27,65 +27,73 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The signing keys of a ledger according to its table {@code _keys}, oldest first, and which of them may sign.
+ * A snapshot of the signing keys in a ledger's {@code _keys} table, with the rules for which of them may sign.
  *
- * <p>A later key may sign only when a verifier can follow the change: a checkpoint signed by an older key must cover
- * its entry. If the older keys are lost, no such checkpoint can exist. Then the batch that adds the key also retires
- * all others, which shows that verifiers had to be given the new key directly. A restore repeats
- * changes of keys whose handover is in the blocks that it has left out, so the keys that it leaves active need none.
+ * <p>A key added after block 0 may sign only once a checkpoint signed by an older key covers its entry. This
+ * endorsement lets verifiers follow the change. There are two exceptions:
+ * <ul>
+ *   <li>If the older keys are lost, no endorsement is possible. The batch that adds the key then retires all others,
+ *       which shows that verifiers had to be given the new key directly.
+ *   <li>A restore repeats the key changes from blocks that it has left out. Their endorsements were for those blocks,
+ *       so the keys that it leaves active need none.
+ * </ul>
  *
  * <p>Threading: immutable.
  */
 final class LedgerKeys {
     private final List<LedgerKey> keys;
-    private final Set<String> own;
+    private final Set<String> ownKeyIds;
     private final String node;
 
-    /** The sequences of the entries that the keys were made from. */
+    /** The sequences of the {@code _keys} entries from which this snapshot was built, in ascending order. */
     private final List<Long> sequences;
 
-    /** The last of them that a restore has written, or -1. */
-    private final long restored;
+    /** The sequence of the last {@code _keys} entry that a restore wrote, or -1 if there is none. */
+    private final long lastRestoreSequence;
 
-    private LedgerKeys(List<LedgerKey> keys, Set<String> own, String node, List<Long> sequences, long restored) {
-        this.restored = restored;
+    private LedgerKeys(
+            List<LedgerKey> keys, Set<String> ownKeyIds, String node, List<Long> sequences, long lastRestoreSequence) {
+        this.lastRestoreSequence = lastRestoreSequence;
         this.sequences = sequences;
         this.keys = keys;
-        this.own = own;
+        this.ownKeyIds = ownKeyIds;
         this.node = node;
     }
 
     /**
-     * Reads the keys from the index, or from the whole ledger if the index cannot be read.
+     * Reads the keys from the index, or by scanning the whole ledger if the index cannot be read.
      *
-     * @param end how many entries of the ledger count
+     * @param end only entries with a sequence below this are read
      * @param node the name of this node
-     * @param owner which keys belong to this node
+     * @param owner selects the keys that belong to this node
      * @param before an earlier result, or null. If the table still has the same entries, they are not parsed again
      */
     static LedgerKeys read(OpenLedger open, long end, String node, Owner owner, @Nullable LedgerKeys before)
             throws IOException {
         List<Entry> entries;
         try {
-            entries = indexed(open, end);
+            entries = readFromIndex(open, end);
         } catch (IndexBehindException e) {
-            entries = walked(open, end);
+            entries = scanLedger(open, end);
         }
         entries.sort(Comparator.comparingLong(Entry::sequence));
         List<Long> sequences = entries.stream().map(Entry::sequence).toList();
         LedgerKeys same = before != null && before.sequences.equals(sequences) ? before : null;
         List<LedgerKey> keys = same != null ? same.keys : parse(open.ledger(), entries);
-        long restored = same != null ? same.restored : lastOfRestore(open.ledger(), sequences);
-        Set<String> own = new HashSet<>();
+        long lastRestoreSequence = same != null ? same.lastRestoreSequence : lastOfRestore(open.ledger(), sequences);
+        Set<String> ownKeyIds = new HashSet<>();
         for (LedgerKey key : keys) {
             if (key.active() && owner.owns(key)) {
-                own.add(key.key().keyId());
+                ownKeyIds.add(key.key().keyId());
             }
         }
-        return new LedgerKeys(keys, own, node, sequences, restored);
+        return new LedgerKeys(keys, ownKeyIds, node, sequences, lastRestoreSequence);
     }
 
-    /** The first entry is that of block 0, which no restore writes. */
+    /**
+     * Returns the last of {@code sequences} whose entry a restore wrote, or -1. The first one is skipped, because it is
+     * in block 0.
+     */
     private static long lastOfRestore(Ledger ledger, List<Long> sequences) throws IOException {
         for (int i = sequences.size() - 1; i > 0; i--) {
             long sequence = sequences.get(i);
@@ -106,7 +114,7 @@ final class LedgerKeys {
         return List.copyOf(keys.values());
     }
 
-    /** Tells the keys of this node from those of other nodes that keep the same ledger. */
+    /** Distinguishes this node's keys from those of other cluster members. */
     @FunctionalInterface
     interface Owner {
         boolean owns(LedgerKey key) throws IOException;
@@ -114,11 +122,11 @@ final class LedgerKeys {
 
     private record Entry(String keyId, long sequence, byte[] value) {}
 
-    private static List<Entry> indexed(OpenLedger open, long end) throws IOException {
+    private static List<Entry> readFromIndex(OpenLedger open, long end) throws IOException {
         open.index().checkReadable();
         List<Entry> entries = new ArrayList<>();
         try (EntryCursor cursor = open.index().cursor(SystemTables.KEYS)) {
-            for (boolean there = cursor.first(); there; there = cursor.next()) {
+            for (boolean valid = cursor.first(); valid; valid = cursor.next()) {
                 if (cursor.sequence() < end) {
                     String keyId = new String(
                             cursor.keyArray(), cursor.keyOffset(), cursor.keyLength(), StandardCharsets.US_ASCII);
@@ -130,7 +138,7 @@ final class LedgerKeys {
         return entries;
     }
 
-    private static List<Entry> walked(OpenLedger open, long end) throws IOException {
+    private static List<Entry> scanLedger(OpenLedger open, long end) throws IOException {
         List<Entry> entries = new ArrayList<>();
         try (LedgerCursor cursor = open.blocksFrom(0)) {
             while (cursor.point().entries() < end) {
@@ -169,32 +177,39 @@ final class LedgerKeys {
                         : new LedgerKey(known.key(), known.node(), known.sequence(), known.height(), height));
     }
 
-    /** All keys, oldest first. */
+    /** Returns all keys, including retired ones and those of other members, oldest first. */
     List<LedgerKey> all() {
         return keys;
     }
 
-    /** The active keys of this node, oldest first: those that have its name, and those that it holds. */
+    /**
+     * Returns this node's active keys, oldest first: those that bear its name, and those whose private key it holds.
+     */
     List<LedgerKey> active() {
         return keys.stream()
-                .filter(key -> key.active() && own.contains(key.key().keyId()))
+                .filter(key -> key.active() && ownKeyIds.contains(key.key().keyId()))
                 .toList();
     }
 
-    /** Whether a key was added to take the place of another one of this node. */
+    /**
+     * Returns whether {@code key} is a successor of {@code older}: it was added later, under the same node name or this
+     * node's.
+     */
     boolean succeeds(LedgerKey key, LedgerKey older) {
         return key.sequence() > older.sequence()
                 && (key.node().equals(older.node()) || key.node().equals(node));
     }
 
-    /** Whether this node is between the steps of a rotation, so that its old and its new key are both active. */
+    /**
+     * Returns whether this node is in the middle of a key rotation, so that its old and its new key are both active.
+     */
     boolean isRotating() {
         List<LedgerKey> active = active();
         return active.size() > 1
                 && active.stream().anyMatch(older -> active.stream().anyMatch(key -> succeeds(key, older)));
     }
 
-    /** The key with an id, or null. */
+    /** Returns the key with this id, or null if the ledger never had it. */
     @Nullable
     LedgerKey find(String keyId) {
         for (LedgerKey key : keys) {
@@ -205,13 +220,13 @@ final class LedgerKeys {
         return null;
     }
 
-    /** The verifier keys of all keys, including retired ones, whose signatures stay valid. */
+    /** Returns the public keys of all keys, including retired ones, whose earlier signatures stay valid. */
     private List<VerifierKey> verifierKeys() {
         return keys.stream().map(LedgerKey::key).toList();
     }
 
     /**
-     * The origin of all keys.
+     * Returns the ledger's origin (its name and id), which all its keys share.
      *
      * @throws CorruptionException if the ledger has no key
      */
@@ -222,23 +237,32 @@ final class LedgerKeys {
         return keys.get(0).key().origin();
     }
 
-    /** What is wrong with the signature of a checkpoint, or null if a key of this ledger signed it. */
+    /**
+     * Returns why a checkpoint's signatures are unacceptable, or null if a key of this ledger has validly signed it.
+     */
     @Nullable
     String problemOf(Checkpoint checkpoint) {
         return CheckpointSignatures.problem(checkpoint, verifierKeys());
     }
 
     /**
-     * Whether a key may sign, according to the ledger and the newest signed checkpoint.
+     * Returns whether a key may sign: it is active, and either a checkpoint covers its entry or it needs no
+     * endorsement.
      *
-     * @param signedSize size of the newest signed tree, or 0
+     * @param signedSize the number of blocks in the newest signed checkpoint, or 0
      */
     boolean maySign(LedgerKey key, long signedSize) {
         return key.active()
-                && (key.height() == 0 || signedSize > key.height() || key.sequence() <= restored || replacesLost(key));
+                && (key.height() == 0
+                        || signedSize > key.height()
+                        || key.sequence() <= lastRestoreSequence
+                        || replacesLost(key));
     }
 
-    /** Whether the block that added the key retired all older keys, which means that they were lost. */
+    /**
+     * Returns whether a key replaces lost ones: it was added after block 0, and every older key was retired in its
+     * block or earlier.
+     */
     boolean replacesLost(LedgerKey key) {
         for (LedgerKey older : keys) {
             if (older.sequence() < key.sequence() && (older.active() || older.retiredAtHeight() > key.height())) {

@@ -20,78 +20,82 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The anchor, which remembers the newest signed checkpoint. It is in {@code keys/ANCHOR}, and in a second file outside
- * the data directory if one is configured. The newer of the two counts. A checkpoint is written to the anchor and
- * synced before any caller receives it.
+ * Durably stores the newest signed checkpoint, so that the database never signs a history that does not extend it. The
+ * <i>anchor file</i> is {@code keys/ANCHOR}. A second one outside the data directory can be configured, and the newer
+ * of the two counts. A new checkpoint is synced to both before any caller receives it. These files are unrelated to
+ * external anchors, such as witnesses.
  *
- * <p>A new ledger starts with an anchor that records that nothing was signed. So a missing anchor was lost, and it is
- * unknown what was signed. Nothing is signed then until the anchor is restored. The second file is created by the first
- * signature after it was configured. Its directory must exist; otherwise an unmounted disk would look like a new
- * configuration.
+ * <p>A new ledger starts with an anchor file which states that nothing was signed. So if no anchor file exists, it was
+ * lost, and nothing is signed until it is restored. The second file is created by the first signature after it is
+ * configured. Its directory must exist, because otherwise an unmounted disk would look like first use.
  *
- * <p>Threading: one thread at a time, except for {@link #leavePlain}.
+ * <p>Threading: not thread-safe, except for {@link #leavePlain}.
  */
 public final class LocalAnchor {
-    /** The remedies for a lost anchor. */
-    private static final String WAY_ON = "Put the newest checkpoint of this ledger that anybody has in its place."
+    /** The advice in error messages about a missing or invalid anchor file. */
+    private static final String REMEDY = "Put the newest checkpoint of this ledger that anybody has in its place."
             + " The older file of a backup is safe only if the ledger has lost no block: otherwise a second history is signed."
             + " If nobody has a checkpoint, 'key rotate --lost' continues with a new key.";
 
     private final FileSystem fileSystem;
-    private final Path inside;
-    private final @Nullable Path outside;
+    private final Path internalFile;
+    private final @Nullable Path externalFile;
 
-    /** The second file comes first. It is the one that may be unavailable, and then no checkpoint must be returned. */
+    /**
+     * The writer of each anchor file, in the order of writing. The external file comes first: it is the one that may be
+     * unavailable, and then no checkpoint must be returned.
+     */
     private final Map<Path, AnchorWriter> writers = new LinkedHashMap<>();
 
-    LocalAnchor(FileSystem fileSystem, Path keys, @Nullable Path outside) {
+    LocalAnchor(FileSystem fileSystem, Path keys, @Nullable Path externalFile) {
         this.fileSystem = fileSystem;
-        this.inside = keys.resolve(AnchorFormat.FILE_NAME);
-        this.outside = outside;
-        if (outside != null) {
-            writers.put(outside, new AnchorWriter(fileSystem, outside));
+        this.internalFile = keys.resolve(AnchorFormat.FILE_NAME);
+        this.externalFile = externalFile;
+        if (externalFile != null) {
+            writers.put(externalFile, new AnchorWriter(fileSystem, externalFile));
         }
-        writers.put(inside, new AnchorWriter(fileSystem, inside));
+        writers.put(internalFile, new AnchorWriter(fileSystem, internalFile));
     }
 
     public static LocalAnchor of(DataDirectory directory, Options options) {
         return new LocalAnchor(options.environment().fileSystem(), directory.keys(), options.anchorPath());
     }
 
-    /** Writes the anchor of a new ledger, which records that nothing was signed, and syncs it. */
+    /** Durably writes the anchor file of a new ledger, which states that nothing was signed. */
     public static void begin(FileSystem fileSystem, Path keys, Origin origin) throws IOException {
         new AnchorWriter(fileSystem, keys.resolve(AnchorFormat.FILE_NAME)).replace(AnchorFormat.nothingSigned(origin));
     }
 
-    /** As {@link #begin}, but only where nothing is remembered. */
+    /** Writes an anchor file which states that nothing was signed, unless either anchor file exists. */
     void beginIfMissing(Origin origin) throws IOException {
         if (each().isEmpty()) {
-            writer(inside).replace(AnchorFormat.nothingSigned(origin));
+            writer(internalFile).replace(AnchorFormat.nothingSigned(origin));
         }
     }
 
     /**
-     * The newest recorded checkpoint, with its signature checked. Null if nothing was signed.
+     * Reads the anchor files, verifies their signatures, and returns the checkpoint with the largest tree. Returns null
+     * if nothing was signed.
      *
-     * @throws CannotSignException if the anchor is lost, damaged, belongs to another ledger, or contradicts the second
-     *     one
+     * @throws CannotSignException if no anchor file exists, one is corrupt or belongs to another ledger, or the two
+     *     contradict each other
      */
     @Nullable
     Checkpoint newest(LedgerKeys keys) throws IOException {
         Checkpoint newest = null;
         List<StoredCheckpoint> all = each();
         for (StoredCheckpoint one : all) {
-            Checkpoint there = checked(one, keys);
-            if (there != null && newest != null && there.treeSize() == newest.treeSize()) {
-                requireSameRoot(there, newest);
+            Checkpoint candidate = checked(one, keys);
+            if (candidate != null && newest != null && candidate.treeSize() == newest.treeSize()) {
+                requireSameRoot(candidate, newest);
             }
-            if (there != null && (newest == null || there.treeSize() > newest.treeSize())) {
-                newest = there;
+            if (candidate != null && (newest == null || candidate.treeSize() > newest.treeSize())) {
+                newest = candidate;
             }
         }
         if (all.isEmpty()) {
-            throw new CannotSignException(inside
-                    + ", which records the newest signed checkpoint, is missing, so nothing is signed. " + WAY_ON);
+            throw new CannotSignException(internalFile
+                    + ", which records the newest signed checkpoint, is missing, so nothing is signed. " + REMEDY);
         }
         return newest;
     }
@@ -99,10 +103,11 @@ public final class LocalAnchor {
     /**
      * The content of one anchor file.
      *
-     * @param file the file
-     * @param anchored its content, without checking the signature; null if it cannot be read
-     * @param problem why it cannot be read, or null
-     * @param invalidPages as {@link AnchorSlots#invalidPages}, if it can be read without them
+     * @param file the file's path
+     * @param anchored the parsed content, with its signature unverified; null if the file is malformed
+     * @param problem why the file is malformed, or null
+     * @param invalidPages the numbers of the corrupt or torn pages in a two-slot file that is still readable
+     *     ({@link AnchorSlots#invalidPages})
      */
     public record StoredCheckpoint(
             Path file,
@@ -111,7 +116,7 @@ public final class LocalAnchor {
             List<Integer> invalidPages) {}
 
     /**
-     * Reads the existing anchor files. Checks nothing.
+     * Reads and parses each anchor file that exists, without verifying signatures.
      *
      * @throws CannotSignException if the directory of the second file is missing
      */
@@ -131,15 +136,19 @@ public final class LocalAnchor {
         return all;
     }
 
-    /** @throws CannotSignException if the directory of the second file is missing */
+    /**
+     * Checks that the directory of the second anchor file exists, if one is configured.
+     *
+     * @throws CannotSignException if it is missing
+     */
     void requireReachable() throws IOException {
         files();
     }
 
     private List<Path> files() throws IOException {
         List<Path> files = new ArrayList<>();
-        files.add(inside);
-        Path second = outside;
+        files.add(internalFile);
+        Path second = externalFile;
         if (second != null) {
             Path parent = second.toAbsolutePath().getParent();
             if (parent == null || !fileSystem.isDirectory(parent)) {
@@ -155,7 +164,7 @@ public final class LocalAnchor {
         AnchorContent anchored = one.anchored();
         if (anchored == null) {
             throw new CannotSignException(one.file() + ", which records the newest signed checkpoint, cannot be read: "
-                    + one.problem() + ". " + WAY_ON);
+                    + one.problem() + ". " + REMEDY);
         }
         if (!anchored.origin().equals(keys.origin())) {
             throw new CannotSignException(one.file() + " belongs to ledger " + anchored.origin()
@@ -165,14 +174,15 @@ public final class LocalAnchor {
         String problem = newest == null ? null : keys.problemOf(newest);
         if (problem != null) {
             throw new CannotSignException(one.file()
-                    + ", which records the newest signed checkpoint, cannot be trusted: " + problem + ". " + WAY_ON);
+                    + ", which records the newest signed checkpoint, cannot be trusted: " + problem + ". " + REMEDY);
         }
         return newest;
     }
 
     private void requireSameRoot(Checkpoint one, Checkpoint other) throws CannotSignException {
         if (!one.root().equals(other.root())) {
-            throw new CannotSignException(inside + " and " + outside + " contain checkpoints of the same size "
+            throw new CannotSignException(internalFile + " and " + externalFile
+                    + " contain checkpoints of the same size "
                     + one.treeSize() + " with different roots, each signed by a key of this ledger: two histories were"
                     + " signed. Keep both files as evidence. 'key rotate --lost' continues with a new key.");
         }
@@ -182,16 +192,21 @@ public final class LocalAnchor {
         return AnchorFormat.read(fileSystem, path);
     }
 
-    /** The tree size that the anchor in the data directory states, without checking it; 0 if there is none. */
+    /**
+     * Returns the tree size in {@code keys/ANCHOR}, without verifying the signature; 0 if the file is missing or
+     * malformed.
+     */
     long statedSize() throws IOException {
         try {
-            return fileSystem.exists(inside) ? AnchorFormat.statedSize(AnchorFormat.note(bytes(inside))) : 0;
+            return fileSystem.exists(internalFile)
+                    ? AnchorFormat.statedSize(AnchorFormat.note(bytes(internalFile)))
+                    : 0;
         } catch (MalformedException e) {
             return 0;
         }
     }
 
-    /** Writes a checkpoint to each anchor file that does not contain it yet, and syncs it. */
+    /** Durably writes a checkpoint, as a plain note, to each anchor file that does not already consist of that note. */
     void remember(Checkpoint signed) throws IOException {
         requireReachable();
         for (AnchorWriter writer : writers.values()) {
@@ -199,7 +214,10 @@ public final class LocalAnchor {
         }
     }
 
-    /** As {@link #remember}, for a checkpoint that was just signed. No file can contain it, so none is read. */
+    /**
+     * Durably writes a newly signed checkpoint to each anchor file. Unlike {@link #remember}, it does not read the
+     * files first, and may overwrite a slot in place.
+     */
     void rememberNew(Checkpoint signed) throws IOException {
         requireReachable();
         for (AnchorWriter writer : writers.values()) {
@@ -207,7 +225,10 @@ public final class LocalAnchor {
         }
     }
 
-    /** As {@link AnchorWriter#leavePlain}. Returns false if a file still has slots, which a crash has left. */
+    /**
+     * Converts the anchor files that this object has written from the two-slot format to plain notes. Returns false if
+     * a file still has slots, left by a crash of an earlier process.
+     */
     boolean leavePlain() throws IOException {
         boolean plain = true;
         for (AnchorWriter writer : writers.values()) {
@@ -218,10 +239,10 @@ public final class LocalAnchor {
     }
 
     /**
-     * Starts a new anchor, because the previous key no longer signs. The old files are kept beside the new ones as
-     * evidence.
+     * Resets each anchor file to "nothing was signed", after the previous key was retired. The old content is kept as
+     * evidence, in a file with the suffix {@code .before-KEYID}.
      *
-     * @param keyId id of the new key
+     * @param keyId the id of the new key
      */
     void startAnew(Origin origin, String keyId) throws IOException {
         for (Path file : files()) {

@@ -14,20 +14,27 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * Reads blocks that are to be signed back from the disk and recomputes everything from their bytes: checksums, the
- * digest of every value, the hash of every entry, every root, the chain, and the ledger tree. It continues from the
- * newest signed tree, so each block is read once. This detects a bit that flipped in memory between a write and its
- * signature. Erased values are skipped, because they may be overwritten at the same time.
+ * Read-back verification: rereads blocks from disk before they are signed, and recomputes their checksums, value
+ * digests, entry hashes, entry roots, hash chain and ledger tree. This detects a bit that flipped in memory between a
+ * write and its signature. It resumes from the newest signed tree, so each block is read once. Erased values are
+ * skipped, because they may be overwritten concurrently.
  *
  * <p>Two million entries of 100 bytes in 20,000 blocks take 0.9 s on two cores.
  *
- * <p>Threading: one thread at a time, while others write. Any thread may call {@link #point} and {@link #bytesTo}.
+ * <p>Threading: one thread at a time, concurrently with writes to the ledger. Any thread may call {@link #point} and
+ * {@link #bytesTo}.
  */
 final class ReadBackVerifier {
-    /** So few blocks are read with a small buffer. */
+    /**
+     * Up to this many blocks are read with a small buffer. It is also the maximum number of blocks offered to the
+     * receipt cache.
+     */
     private static final int FEW_BLOCKS = 32;
 
-    /** The most bytes of blocks that stay in memory until the next signature. */
+    /**
+     * The maximum total size of the verified blocks that are offered to the receipt cache, where they stay in memory
+     * until the next slice is verified.
+     */
     private static final int OFFERED_BYTES = 64 << 10;
 
     private final Ledger ledger;
@@ -43,34 +50,35 @@ final class ReadBackVerifier {
     }
 
     /**
-     * Begins after the first {@code blocks} blocks.
+     * Creates a verifier that starts after the first {@code blocks} blocks.
      *
-     * @param erased tells which values were erased
-     * @param blocks size of the newest signed tree, or 0; less than the number of blocks
-     * @param root root of that tree, which was compared with the ledger's own tree
+     * @param erased identifies the erased values
+     * @param blocks the size of the newest signed tree, or 0; less than the number of blocks in the ledger
+     * @param root the root of that tree, which the caller has compared with the ledger's stored tree
      */
     static ReadBackVerifier behind(Ledger ledger, ErasedValues erased, long blocks, Hash root) throws IOException {
-        // The siblings of the last leaf of a tree are the perfect subtrees before it, the smallest first.
-        List<Hash> edge = new ArrayList<>(ledger.tree().inclusionPath(blocks, blocks + 1));
-        Collections.reverse(edge);
-        MerkleTree tree = new MerkleTree(blocks, edge);
+        // The inclusion path of a tree's last leaf consists of the perfect subtrees before it, smallest first.
+        // Reversed, it is the frontier from which appending can resume.
+        List<Hash> frontier = new ArrayList<>(ledger.tree().inclusionPath(blocks, blocks + 1));
+        Collections.reverse(frontier);
+        MerkleTree tree = new MerkleTree(blocks, frontier);
         if (!tree.root().equals(root)) {
-            throw treeDamage(ledger, blocks, root, tree.root());
+            throw treeCorruption(ledger, blocks, root, tree.root());
         }
         return new ReadBackVerifier(ledger, erased, tree, ledger.pointAt(blocks));
     }
 
-    /** Number of blocks read back. */
+    /** Returns the number of blocks that are verified or were signed earlier, counted from block 0. */
     long blocks() {
         return tree.size();
     }
 
-    /** The end of these blocks. */
+    /** Returns the end of the last verified block, where verification resumes. */
     LedgerPoint point() {
         return point;
     }
 
-    /** Approximate number of bytes to read until {@code end} is reached. */
+    /** Returns the approximate number of bytes that remain to be verified before {@code end}. */
     long bytesTo(LedgerPoint end, long segmentSize) {
         LedgerPoint from = point;
         long segments = end.place().segment() - from.place().segment();
@@ -78,13 +86,13 @@ final class ReadBackVerifier {
     }
 
     /**
-     * Reads more blocks.
+     * Verifies the next blocks.
      *
-     * @param blocks stop when this many blocks were read back
-     * @param bytesMax stop earlier, after about this many bytes
-     * @param cache gets the newest blocks, because their writers may wait for receipts
-     * @return whether {@code blocks} was reached
-     * @throws CorruptionException if the data on disk is damaged
+     * @param blocks stop when the verified prefix of the ledger has this many blocks
+     * @param bytesMax stop earlier, after reading about this many bytes
+     * @param cache is offered the newest blocks, because their writers may be waiting for receipts
+     * @return whether the verified prefix now has at least {@code blocks} blocks
+     * @throws CorruptionException if the data on disk is corrupt
      */
     boolean advance(long blocks, long bytesMax, ReceiptBlockCache cache) throws IOException {
         List<LedgerBlock> offered = new ArrayList<>();
@@ -113,20 +121,20 @@ final class ReadBackVerifier {
     }
 
     /**
-     * Root of the tree of the blocks read back. The ledger's own tree must have the same root.
+     * Returns the root that was recomputed from the verified blocks, after comparing it with the ledger's stored tree.
      *
-     * @throws CorruptionException if it has another root
+     * @throws CorruptionException if the roots differ. The stored tree is then discarded and rebuilt
      */
     Hash root() throws IOException {
         Hash recomputed = tree.root();
-        Hash kept = ledger.tree().rootAt(tree.size());
-        if (!kept.equals(recomputed)) {
-            throw treeDamage(ledger, tree.size(), recomputed, kept);
+        Hash stored = ledger.tree().rootAt(tree.size());
+        if (!stored.equals(recomputed)) {
+            throw treeCorruption(ledger, tree.size(), recomputed, stored);
         }
         return recomputed;
     }
 
-    private static CorruptionException treeDamage(Ledger ledger, long blocks, Hash expected, Hash found)
+    private static CorruptionException treeCorruption(Ledger ledger, long blocks, Hash expected, Hash found)
             throws IOException {
         ledger.tree().discard();
         return new CorruptionException(

@@ -11,28 +11,31 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Caches the blocks that receipts were recently made from: a few whole blocks, and for many more the upper part of the
- * tree over their entries. For a block of a thousand entries, reading it takes about three times as long as the rest of
- * a receipt, and hashing it about fifty times.
+ * Caches the blocks from which receipts were recently made: a few whole blocks, and the {@link EntryTree} of many more.
+ * For a block of a thousand entries, reading it takes about three times as long as the rest of a receipt, and hashing
+ * it about fifty times.
  *
- * <p>Values with a salt are not cached, so no erased value stays in memory.
+ * <p>Erasable (salted) values are not cached, so no erased value stays in memory.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class ReceiptBlockCache {
     private static final int BLOCK_BYTES = 16 << 20;
     private static final int TREE_BYTES = 8 << 20;
 
-    /** Hashing a block with fewer entries again costs no more than caching its tree. */
+    /**
+     * The minimum number of entries in a block whose tree is cached. Rehashing a smaller block costs no more than
+     * caching its tree.
+     */
     private static final int TREE_ENTRIES_MIN = 3;
 
-    /** Approximate heap of a parsed block besides its bytes. */
+    /** The approximate heap usage of a parsed block in addition to its data, in bytes. */
     private static final int BLOCK_OVERHEAD = 500;
 
     private final Ledger ledger;
     private final EntryHashFile hashes;
 
-    /** Both by the first sequence of the block. */
+    /** The cached blocks. Like {@link #trees}, they are keyed by the block's first sequence. */
     private final SortedCache<CachedBlock> blocks;
 
     private final Cache<Long, EntryTree> trees;
@@ -40,7 +43,10 @@ final class ReceiptBlockCache {
     @GuardedBy("this")
     private final List<LedgerBlock> offered = new ArrayList<>();
 
-    /** A block that may lack the values that have their own frames. */
+    /**
+     * A cached block with the Merkle tree of its entries. The block may lack the values that are stored in frames of
+     * their own.
+     */
     record CachedBlock(LedgerBlock block, EntryTree tree) {
         private long firstSequence() {
             return block.header().firstSequence();
@@ -55,8 +61,8 @@ final class ReceiptBlockCache {
     }
 
     /**
-     * The block that contains a sequence. If it must be read from the ledger, this also fills the
-     * {@link EntryHashFile}.
+     * Returns the block that contains a sequence, and caches it. If the block must be read from the ledger, its tree is
+     * also stored in the {@link EntryHashFile}.
      *
      * @throws IllegalArgumentException if the ledger has no such sequence
      */
@@ -69,7 +75,8 @@ final class ReceiptBlockCache {
         LedgerBlock block = fresh != null ? fresh : ledger.bodyOfSequence(sequence);
         int bytes = block.settle();
         long first = block.header().firstSequence();
-        // A verified write should not pay for a cache that only later reads may need.
+        // A block fresh from read-back verification serves a verified write, which should not pay for filling the hash
+        // file that only later reads may need.
         boolean stores = fresh == null && hashes.wants(block.header(), (int) (sequence - first));
         boolean keepsTree = block.entryCount() >= TREE_ENTRIES_MIN;
         EntryTree tree = keepsTree ? trees.get(first) : null;
@@ -83,13 +90,14 @@ final class ReceiptBlockCache {
                 hashes.write(first, tree, leafHashes);
             }
         }
-        CachedBlock kept = new CachedBlock(block, tree);
-        blocks.put(first, kept, BLOCK_OVERHEAD + (long) bytes + tree.nodes().length);
-        return kept;
+        CachedBlock cached = new CachedBlock(block, tree);
+        blocks.put(first, cached, BLOCK_OVERHEAD + (long) bytes + tree.nodes().length);
+        return cached;
     }
 
     /**
-     * Takes over blocks that were just read back, and have no erasable value. Only a request moves one into the cache.
+     * Holds blocks that have just passed read-back verification, replacing those offered before, so that their receipts
+     * need no second read. A block enters the cache only when it is requested. The blocks must have no erasable values.
      */
     synchronized void offer(List<LedgerBlock> readBack) {
         offered.clear();
@@ -105,16 +113,16 @@ final class ReceiptBlockCache {
         return null;
     }
 
-    /** The block that contains a sequence, if it is cached. */
+    /** Returns the cached block that contains a sequence, or null on a cache miss. */
     @Nullable
     CachedBlock find(long sequence) {
         CachedBlock floor = blocks.floor(sequence);
         return floor != null && floor.block.holds(sequence) ? floor : null;
     }
 
-    /** Removes a block that may be damaged. */
-    void forget(CachedBlock kept) {
-        trees.remove(kept.firstSequence());
-        blocks.remove(kept.firstSequence());
+    /** Evicts a block and its tree, because they may be corrupt. */
+    void forget(CachedBlock cached) {
+        trees.remove(cached.firstSequence());
+        blocks.remove(cached.firstSequence());
     }
 }

@@ -25,13 +25,15 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates receipts and consistency proofs from the ledger and its tree. Each receipt is checked in the same way as its
- * holder will do it. Only the signature is not checked again; that happened when the checkpoint was made.
+ * Creates receipts (inclusion proofs of entries) and consistency proofs from the ledger and its Merkle tree. Each
+ * receipt is verified as a client would verify it before it is returned. Only the checkpoint's signature is not
+ * verified again.
  *
- * <p>If the caller knows an entry's key, the leaf comes from {@link IndexedEntries} and its path from the
- * {@link EntryHashFile}. Whenever that does not yield a valid proof, the block is read. Both ways give the same bytes.
+ * <p>If the caller supplies an entry's key, the leaf comes from {@link IndexedEntries} and its path from the
+ * {@link EntryHashFile}. Whenever that yields no valid proof, the entry's block is read instead. Both ways produce the
+ * same bytes.
  *
- * <p>Threading: any thread, while others write.
+ * <p>Threading: thread-safe, also concurrently with writes.
  */
 public final class ReceiptFactory {
     private final OpenLedger open;
@@ -43,8 +45,8 @@ public final class ReceiptFactory {
     private final IndexedEntries indexed;
 
     /**
-     * The author of the last entry that a state proof read from its block. It is the guess for an entry without a
-     * summary, which the hash of the entry confirms or refutes. Many tables have one writer.
+     * The author of the last entry that a state proof read from its block. It serves as a guess when an entry's author
+     * is not cached, since many tables have one writer. The entry's hash shows whether the guess was right.
      */
     private volatile String likelyAuthor = "";
 
@@ -58,44 +60,48 @@ public final class ReceiptFactory {
     }
 
     /**
-     * The receipt of an entry under a checkpoint of this ledger. Leaves out the value if a visible entry has erased it.
+     * Returns the receipt of an entry under a checkpoint of this ledger. The receipt omits the value if its erasure is
+     * visible to readers.
      *
      * @param covering a checkpoint that covers the entry's block
      * @throws IllegalArgumentException if the ledger has no such entry, or if the checkpoint does not cover it or
      *     belongs to another ledger
-     * @throws CorruptionException if the block or the tree is damaged, so that the receipt would be invalid
-     * @throws IOException if something could not be read, or the tree is not available ({@link LedgerTree#failure})
+     * @throws CorruptionException if the block or the tree is corrupt, so that the receipt would be invalid
+     * @throws IOException if a read fails, or the tree is not available ({@link LedgerTree#failure})
      */
     public Receipt of(long sequence, Checkpoint covering) throws IOException {
         return of(sequence, covering, true);
     }
 
     Receipt of(long sequence, Checkpoint covering, boolean withValue) throws IOException {
-        checkOurs(covering);
+        requirePrefixOfLedger(covering);
         return fromBlock(blocks.of(sequence), sequence, covering, withValue);
     }
 
     /**
-     * As {@link #of(long, Checkpoint)}, but usually faster. Table and key are only hints: wrong ones do not change the
-     * result.
+     * Returns the same receipt as {@link #of(long, Checkpoint)}, usually without reading the entry's block. The table
+     * and key are only hints for the index lookup: wrong ones do not change the result.
      */
     Receipt of(TableName table, byte[] key, long sequence, Checkpoint covering) throws IOException {
-        checkOurs(covering);
-        ReceiptBlockCache.CachedBlock kept = blocks.find(sequence);
-        if (kept == null) {
+        requirePrefixOfLedger(covering);
+        ReceiptBlockCache.CachedBlock cached = blocks.find(sequence);
+        if (cached == null) {
             Receipt receipt = fromIndex(table, key, sequence, covering);
             if (receipt != null) {
                 return receipt;
             }
-            kept = blocks.of(sequence);
-            if (kept.block().entryCount() >= EntryHashFile.BLOCK_ENTRIES_MIN) {
-                summaries.remember(kept.block(), sequence);
+            cached = blocks.of(sequence);
+            if (cached.block().entryCount() >= EntryHashFile.BLOCK_ENTRIES_MIN) {
+                summaries.remember(cached.block(), sequence);
             }
         }
-        return fromBlock(kept, sequence, covering, true);
+        return fromBlock(cached, sequence, covering, true);
     }
 
-    /** Returns null if the block must be read. */
+    /**
+     * Builds a receipt from the index and the hash file. Returns null if that yields no valid receipt, so that the
+     * block must be read.
+     */
     private @Nullable Receipt fromIndex(TableName table, byte[] key, long sequence, Checkpoint covering)
             throws IOException {
         BlockSummaries.Summary summary = summaries.summaryOf(sequence);
@@ -142,9 +148,10 @@ public final class ReceiptFactory {
         }
     }
 
-    private Receipt fromBlock(ReceiptBlockCache.CachedBlock kept, long sequence, Checkpoint covering, boolean withValue)
+    private Receipt fromBlock(
+            ReceiptBlockCache.CachedBlock cached, long sequence, Checkpoint covering, boolean withValue)
             throws IOException {
-        LedgerBlock block = kept.block();
+        LedgerBlock block = cached.block();
         long height = block.header().height();
         if (height >= covering.treeSize()) {
             throw new IllegalArgumentException("entry " + sequence + " is in block " + height
@@ -162,37 +169,43 @@ public final class ReceiptFactory {
                 height,
                 block.leafBytes(index),
                 index,
-                kept.tree().path(block, index),
+                cached.tree().path(block, index),
                 block.headerBytes(),
                 blockPath,
                 covering.note());
         try {
             return verified(height, covering, withBlockPath);
         } catch (ProofException e) {
-            blocks.forget(kept);
+            blocks.forget(cached);
             throw block.corrupt("the receipt of entry " + sequence + " is not valid: " + e.getMessage());
         }
     }
 
-    /** Completes a receipt with the path of its block, and verifies it. */
+    /**
+     * Builds a receipt with the inclusion path of the block at {@code height}, and verifies it against the checkpoint.
+     */
     private Receipt verified(long height, Checkpoint covering, Function<List<Hash>, Receipt> withBlockPath)
             throws IOException, ProofException {
         Receipt receipt = withBlockPath.apply(ledger.tree().unverifiedInclusionPath(height, covering.treeSize()));
         try {
             ReceiptVerifier.verifyUnder(receipt, covering);
         } catch (ProofException perhapsInTheTree) {
-            // If the ledger tree is at fault, its own check locates the corruption and starts the rebuild.
+            // Retry with a checked path. If the ledger's stored tree is corrupt, that check locates the corruption and
+            // starts a rebuild.
             receipt = withBlockPath.apply(ledger.tree().inclusionPath(height, covering.treeSize()));
             ReceiptVerifier.verifyUnder(receipt, covering);
         }
         return receipt;
     }
 
-    /** Reads entries as a state proof shows them. For one thread. */
+    /**
+     * Loads the entries that one state proof includes, from the index where possible, and otherwise from their blocks.
+     * Not thread-safe.
+     */
     public final class Entries {
         /**
-         * After this many consecutive sequences, the list probably continues in the same block, so reading that pays
-         * off.
+         * After this many consecutive sequences, the next entries are probably in the same block, so reading the block
+         * is cheaper than more index lookups.
          */
         private static final int CONSECUTIVE_BEFORE_BLOCK = 32;
 
@@ -203,10 +216,10 @@ public final class ReceiptFactory {
         Entries() {}
 
         /**
-         * The entry with a sequence. Leaves out the value if a visible entry has erased it.
+         * Returns the entry with this sequence. The value is omitted if its erasure is visible to readers.
          *
-         * @param key null if the caller does not know it
-         * @param hash of the entry, according to the state tree
+         * @param key the entry's key; null if the caller does not know it
+         * @param hash the entry's hash according to the table's sorted runs
          */
         public StateProof.Entry at(TableName table, byte @Nullable [] key, long sequence, Hash hash)
                 throws IOException {
@@ -215,9 +228,9 @@ public final class ReceiptFactory {
             if (last != null && last.holds(sequence)) {
                 return entryOf(last, sequence);
             }
-            ReceiptBlockCache.CachedBlock kept = blocks.find(sequence);
-            if (kept != null) {
-                return entryOf(kept.block(), sequence);
+            ReceiptBlockCache.CachedBlock cached = blocks.find(sequence);
+            if (cached != null) {
+                return entryOf(cached.block(), sequence);
             }
             if (key != null && consecutive < CONSECUTIVE_BEFORE_BLOCK) {
                 BlockSummaries.Summary summary = summaries.summaryOf(sequence);
@@ -227,7 +240,7 @@ public final class ReceiptFactory {
                     return entry;
                 }
             }
-            // A list may touch a thousand blocks, so only its first one goes into the cache.
+            // A range proof may touch a thousand blocks, so only the first block read goes into the cache.
             LedgerBlock block = last == null ? blocks.of(sequence).block() : ledger.bodyOfSequence(sequence);
             last = block;
             summaries.remember(block, sequence);
@@ -244,7 +257,7 @@ public final class ReceiptFactory {
         }
     }
 
-    private void checkOurs(Checkpoint checkpoint) throws IOException {
+    private void requirePrefixOfLedger(Checkpoint checkpoint) throws IOException {
         LedgerTree tree = ledger.tree();
         boolean ours =
                 Objects.equals(open.ledger().ledgerId(), checkpoint.origin().ledgerId());
@@ -256,16 +269,19 @@ public final class ReceiptFactory {
         }
     }
 
-    /** The value, or null if the receipt has none: for a delete, an erased value, or a withheld one. */
+    /**
+     * Returns the value to include in a proof. Returns null for a delete, an erased value, or a table whose values are
+     * withheld.
+     */
     private @Nullable StoredValue value(LedgerBlock block, int index, EntryLeaf leaf, long sequence)
             throws IOException {
         boolean withheld = leaf.table().isWithheld();
         if (leaf.kind() == EntryLeaf.KIND_DELETE || withheld || (leaf.saltLength() > 0 && isErased(sequence))) {
             return null;
         }
-        ValueLocation place = block.valuePlace(index);
+        ValueLocation location = block.valuePlace(index);
         try {
-            StoredValue value = place == null ? block.value(index) : ledger.value(place);
+            StoredValue value = location == null ? block.value(index) : ledger.value(location);
             if (!value.isErased()) {
                 return value;
             }
@@ -274,7 +290,7 @@ public final class ReceiptFactory {
                 throw e;
             }
         }
-        // The value may have been overwritten between the two checks.
+        // The value is missing or corrupt, but it may have been erased and overwritten since the first erasure check.
         if (isErasedByNow(sequence)) {
             return null;
         }
@@ -285,7 +301,10 @@ public final class ReceiptFactory {
         return open.isErased(sequence);
     }
 
-    /** As {@link #isErased}, also if another process has erased the value. */
+    /**
+     * Returns whether a value is erased, after loading any entries that the writing process has appended if this
+     * database is read-only.
+     */
     private boolean isErasedByNow(long sequence) throws IOException {
         open.refresh();
         return isErased(sequence);

@@ -15,15 +15,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses the key that signs. A key must be active, allowed to sign, available, and not stolen. The configured signer
- * or file is preferred, but during a rotation the old key signs until it is retired. If there is no key, the exception
- * explains the problem and the remedies. No signer is called here: what {@link KeyFiles#learn} has found counts.
+ * Chooses the key that signs a checkpoint. The key must be active, allowed to sign ({@link LedgerKeys#maySign}),
+ * available and not compromised. The external signer or configured key file is preferred, but during a rotation the old
+ * key signs until it is retired. If no key qualifies, the exception explains the problem and its remedies.
+ *
+ * <p>This class never calls an external signer. It uses the public keys that {@link KeyFiles#learn} has cached.
  */
 final class SigningKeySelector {
     private static final String WHEN_LOST =
             " If it is permanently lost, 'key rotate --lost' adds a new one, which verifiers must be" + " given.";
 
-    /** The remedies for a cluster in which no member can sign. */
+    /** The advice in error messages for a cluster in which no member can sign. */
     static final String WHEN_NOBODY_SIGNS =
             "Load the saved keys with 'blockdb-cli -d DIR key load FOLDER', on the member that had"
                     + " them or that was restored. If they are permanently lost, 'blockdb-cli --url URL key"
@@ -32,10 +34,10 @@ final class SigningKeySelector {
     private SigningKeySelector() {}
 
     /**
-     * A key that signs.
+     * A key that was chosen to sign.
      *
-     * @param key the key in the ledger
-     * @param holder has its private key
+     * @param key the public key, as recorded in the ledger
+     * @param holder signs with the matching private key
      */
     record SelectedKey(LedgerKey key, KeyHolder holder) {
         Checkpoint sign(long blocks, Hash root) throws IOException {
@@ -55,27 +57,28 @@ final class SigningKeySelector {
 
     private static SelectedKey choose(KeyFiles files, LedgerKeys keys, long signedSize) throws IOException {
         if (keys.isRotating()) {
-            return fromDirectory(files, keys, signedSize);
+            return oldestUsable(files, keys, signedSize);
         }
         ExternalSigner signer = files.signer();
-        SelectedKey given = signer == null ? given(files, keys) : ofSigner(signer, keys);
+        SelectedKey given = signer == null ? fromConfiguredFile(files, keys) : ofSigner(signer, keys);
         return given != null
                         && keys.maySign(given.key(), signedSize)
                         && !files.isStolen(given.key().key())
                 ? given
-                : fromDirectory(files, keys, signedSize);
+                : oldestUsable(files, keys, signedSize);
     }
 
     /**
-     * Why the private key of this node cannot be used, or null. A member that waits for its key to be added or to be
-     * covered by a checkpoint has no such problem.
+     * Returns why this node's private key cannot be used, for health reports; null if it can. A member that is only
+     * waiting for its key to be added or endorsed also gets null, as does one whose external signer has not responded
+     * yet.
      */
     static @Nullable String problem(KeyFiles files, LedgerKeys keys) {
         try {
             if (files.signers().stream().anyMatch(ExternalSigner::isUnknown)) {
                 return null;
             }
-            if (!keys.active().isEmpty() || (files.signer() != null && waitsInVain(files.signer(), keys))) {
+            if (!keys.active().isEmpty() || (files.signer() != null && cannotAddSignerKey(files.signer(), keys))) {
                 SelectedKey unused = choose(files, keys, Long.MAX_VALUE);
             }
             return null;
@@ -88,8 +91,11 @@ final class SigningKeySelector {
         }
     }
 
-    /** Whether a member without a key cannot add the signer's. */
-    private static boolean waitsInVain(ExternalSigner signer, LedgerKeys keys) {
+    /**
+     * Returns whether a member without a key is unable to add its external signer's key, because the signer is down or
+     * the ledger already has one of its keys.
+     */
+    private static boolean cannotAddSignerKey(ExternalSigner signer, LedgerKeys keys) {
         return signer.failure() != null || keys.all().stream().anyMatch(key -> signer.has(key.key()));
     }
 
@@ -98,22 +104,26 @@ final class SigningKeySelector {
     }
 
     /**
-     * Chooses the old key during a rotation. The configured file may already contain the new key, which does not sign
-     * yet.
+     * Chooses the old key for a rotation. Unlike {@link #choose}, it tolerates a configured key file or signer that
+     * already has the new key, which cannot sign yet.
      *
      * @throws CannotSignException if no key can sign
      */
     static SelectedKey chooseOlder(KeyFiles files, LedgerKeys keys, @Nullable Checkpoint newest) throws IOException {
         if (files.signer() != null) {
-            return fromDirectory(files, keys, size(newest));
+            return oldestUsable(files, keys, size(newest));
         }
         SigningKey given = files.readGiven();
         boolean isNew =
                 given != null && keys.find(given.verifierKey(keys.origin()).keyId()) == null;
-        return isNew ? fromDirectory(files, keys, size(newest)) : choose(files, keys, newest);
+        return isNew ? oldestUsable(files, keys, size(newest)) : choose(files, keys, newest);
     }
 
-    private static SelectedKey fromDirectory(KeyFiles files, LedgerKeys keys, long signedSize) throws IOException {
+    /**
+     * Selects this node's oldest active key that can sign, from the data directory or, failing that, an external signer
+     * or the configured key file.
+     */
+    private static SelectedKey oldestUsable(KeyFiles files, LedgerKeys keys, long signedSize) throws IOException {
         List<String> problems = new ArrayList<>();
         List<LedgerKey> active = keys.active();
         for (LedgerKey key : active) {
@@ -124,11 +134,12 @@ final class SigningKeySelector {
                 problems.add("key " + keyId + " may sign only after a checkpoint signed by an older key covers block "
                         + key.height() + ", which added it");
             } else if (!files.has(keyId)) {
-                SelectedKey elsewhere = elsewhere(files, key);
+                SelectedKey elsewhere = findOutsideDirectory(files, key);
                 if (elsewhere != null) {
                     return elsewhere;
                 }
-                files.requireSignersWorking(); // A signer that is down may have it. Verifiers may not know a newer key.
+                files.requireSignersWorking(); // A signer that is down may hold this key. Do not fall back to a
+                // newer key, which verifiers may not know.
                 problems.add(files.path(keyId) + " is missing: put it back with 'blockdb-cli -d DIR key load FOLDER',"
                         + " or configure its file as signing key. If it is outside the process, configure its signer");
             } else {
@@ -154,8 +165,10 @@ final class SigningKeySelector {
                 "no key can sign for this ledger: " + String.join("; ", problems) + "." + WHEN_LOST);
     }
 
-    /** A key that is not in the directory, with the signer or the configured file that has it. Null if none has. */
-    private static @Nullable SelectedKey elsewhere(KeyFiles files, LedgerKey key) throws IOException {
+    /**
+     * Looks for a private key in the external signers and the configured key file. Returns null if none of them has it.
+     */
+    private static @Nullable SelectedKey findOutsideDirectory(KeyFiles files, LedgerKey key) throws IOException {
         ExternalSigner outside = files.outsideWith(key.key());
         if (outside != null) {
             outside.requireWorking();
@@ -166,9 +179,9 @@ final class SigningKeySelector {
     }
 
     /**
-     * The oldest active key of this node that the signer has.
+     * Selects the oldest active key of this node that the external signer holds.
      *
-     * @throws CannotSignException if there is none, or the signer does not work
+     * @throws CannotSignException if there is none, or the signer is down
      */
     private static SelectedKey ofSigner(ExternalSigner signer, LedgerKeys keys) throws CannotSignException {
         signer.requireWorking();
@@ -186,7 +199,10 @@ final class SigningKeySelector {
                 + ids(keys.active()) + ". 'key rotate' adds its key.");
     }
 
-    /** Says why the signer's key, which the ledger has already, cannot become a key of this node. */
+    /**
+     * Returns the exception for an external signer whose key the ledger already has, either as another member's key or
+     * as a retired one.
+     */
     static CannotSignException taken(ExternalSigner signer, LedgerKey key) {
         String which = "key " + key.key().keyId() + " of the signer " + signer;
         return new CannotSignException(
@@ -197,11 +213,11 @@ final class SigningKeySelector {
     }
 
     /**
-     * The key in the configured file, or null if none is configured.
+     * Selects the key in the configured key file. Returns null if no file is configured.
      *
      * @throws CannotSignException if the file contains no key, or not an active key of this ledger
      */
-    private static @Nullable SelectedKey given(KeyFiles files, LedgerKeys keys) throws IOException {
+    private static @Nullable SelectedKey fromConfiguredFile(KeyFiles files, LedgerKeys keys) throws IOException {
         Path file = files.given();
         SigningKey secret = files.readGiven();
         if (file == null || secret == null) {

@@ -7,38 +7,44 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * The lock of a {@link Checkpointer}, which is held while a signer outside the process signs. Only a few requests may
- * wait for a slow signer, because each occupies a thread that a server also needs for writes.
+ * The lock of a {@link Checkpointer}, with load shedding. It is held during calls to an external signer, which may
+ * hang. Only a few requests may queue behind a slow signer, because each blocks a thread that the server also needs for
+ * writes.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class SigningLock {
     private static final long SLOW_MILLIS = 500;
     private static final int WAITING_MAX = 16;
 
     private final ReentrantLock lock = new ReentrantLock();
-    private final Semaphore places = new Semaphore(WAITING_MAX);
+    private final Semaphore waitPermits = new Semaphore(WAITING_MAX);
     private final List<ExternalSigner> signers;
 
     SigningLock(List<ExternalSigner> signers) {
         this.signers = signers;
     }
 
-    /** Waits as long as it takes. */
+    /** Acquires the lock without a timeout, and without counting against the limit on waiting requests. */
     void lock() {
         lock.lock();
     }
 
-    /** @throws CannotSignException if a signer is slow, and enough others wait for it */
+    /**
+     * Acquires the lock for a client request.
+     *
+     * @throws CannotSignException if a call to an external signer is in progress, and {@link #WAITING_MAX} requests are
+     *     already queued behind it after waiting {@link #SLOW_MILLIS}
+     */
     void lockForRequest() throws CannotSignException {
         try {
             while (!signers.isEmpty()) {
                 if (lock.tryLock(
-                        places.availablePermits() == 0 && isCalling() ? 0 : SLOW_MILLIS, TimeUnit.MILLISECONDS)) {
+                        waitPermits.availablePermits() == 0 && isCalling() ? 0 : SLOW_MILLIS, TimeUnit.MILLISECONDS)) {
                     return;
                 }
                 if (isCalling()) {
-                    waitInPlace();
+                    waitWithPermit();
                     return;
                 }
             }
@@ -52,15 +58,15 @@ final class SigningLock {
         return signers.stream().anyMatch(ExternalSigner::isCalled);
     }
 
-    private void waitInPlace() throws CannotSignException {
-        if (!places.tryAcquire()) {
+    private void waitWithPermit() throws CannotSignException {
+        if (!waitPermits.tryAcquire()) {
             throw new CannotSignException(
                     "the signer " + signers.get(0) + " is slow, and other requests wait for it already; try again");
         }
         try {
             lock.lock();
         } finally {
-            places.release();
+            waitPermits.release();
         }
     }
 

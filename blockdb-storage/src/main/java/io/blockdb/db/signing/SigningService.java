@@ -32,22 +32,33 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The signing part of an open database: signs checkpoints when they are due, and creates receipts.
+ * The entry point to signing in an open database. It signs checkpoints on request, periodically and on close, creates
+ * receipts, and rotates keys.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class SigningService {
     private static final Logger LOG = LoggerFactory.getLogger(SigningService.class);
 
-    /** The most bytes that closing the database reads back. It takes some tenths of a second. */
+    /**
+     * The largest backlog of read-back verification, in bytes, with which closing the database still signs a
+     * checkpoint. Verifying this much takes a few tenths of a second.
+     */
     static final long CLOSE_BYTES_MAX = 64 << 20;
 
-    /** If the background thread signs, a receipt waits for more bytes to be read back only if that takes seconds. */
+    /**
+     * The backlog of read-back verification, in bytes, above which a receipt request fails with
+     * {@link CheckpointPendingException} instead of waiting. The limit applies only with periodic signing, and only if
+     * the backlog would take more than a few seconds.
+     */
     public static final long WAIT_BYTES_MAX = 64 << 20;
 
     private final OpenLedger open;
     private final Options options;
-    /** Null if the database is written through its engine only. Such a database signs nothing. */
+    /**
+     * The replication that approves each tree before it is signed. Null if the database is written only through its
+     * engine, in which case it signs nothing.
+     */
     private final @Nullable Replication replication;
 
     private final Checkpointer checkpointer;
@@ -57,7 +68,7 @@ public final class SigningService {
     private final Duty duty;
     private final BackgroundReadBack readBack;
 
-    /** Whether the duty signs at an interval. */
+    /** Whether the background task signs a checkpoint at a fixed interval. */
     private final boolean periodic;
 
     public SigningService(
@@ -65,7 +76,7 @@ public final class SigningService {
             Options options,
             OpenLedger open,
             BlockSummaries summaries,
-            CompromisedKeys thefts,
+            CompromisedKeys compromisedKeys,
             SystemTableWriter writes,
             @Nullable Replication replication,
             Duties duties) {
@@ -75,7 +86,7 @@ public final class SigningService {
         this.entryHashes =
                 new EntryHashFile(directory.index(), options, open.index()::unflushedBytes, EntryHashFile.CAPACITY);
         this.receipts = new ReceiptFactory(open, summaries, entryHashes);
-        this.checkpointer = new Checkpointer(open, thefts, options, directory, replication, receipts.blocks);
+        this.checkpointer = new Checkpointer(open, compromisedKeys, options, directory, replication, receipts.blocks);
         this.rotator = new KeyRotator(open, writes, checkpointer, receipts, options, this::requireReplication);
         this.periodic = replication != null && !options.readOnly() && options.checkpointIntervalMillis() > 0;
         this.duty = duties.add(new Duty("signing", "signing checkpoints", this::signNewBlocks)
@@ -86,7 +97,7 @@ public final class SigningService {
                 .check(State.FAILING, this::keyProblem));
         KeyFiles files = checkpointer.files();
         for (ExternalSigner signer : files.signers()) {
-            // What an outage has left unsigned does not wait for the next interval.
+            // When the signer recovers, sign the backlog at once instead of waiting for the next interval.
             duties.add(signer.watch(signer.equals(files.signer()) ? "signer" : "previous_signer", duty::wake));
         }
         this.readBack = new BackgroundReadBack(open.ledger(), checkpointer, options.segmentSize(), duties);
@@ -96,7 +107,9 @@ public final class SigningService {
         }
     }
 
-    /** How much the blocks that are not read back yet should slow writers. */
+    /**
+     * Returns the backpressure on writers that the lag of read-back verification calls for, from 0 (none) to below 1.
+     */
     public double pressure() {
         return Lag.pressure(readBack.lag().seconds());
     }
@@ -118,13 +131,16 @@ public final class SigningService {
         return head == null ? 0 : Math.max(0, head.blocks() - signed);
     }
 
-    /** As {@code BlockDb.checkpoint}. */
+    /**
+     * Returns a checkpoint that covers all completed writes, signing one if necessary. A read-only database returns the
+     * newest signed checkpoint instead.
+     */
     public Checkpoint checkpoint() throws IOException {
         if (!options.readOnly()) {
             requireReplication();
             return checkpointer.checkpoint();
         }
-        Checkpointer.SignedCheckpoint newest = remembered();
+        Checkpointer.SignedCheckpoint newest = newestSigned();
         if (newest == null) {
             throw new CannotSignException(
                     "no checkpoint was signed yet, and the database was opened read-only; open it for"
@@ -141,55 +157,64 @@ public final class SigningService {
     }
 
     /**
-     * The newest signed checkpoint. If the ledger is damaged, the entries of the keys may be after the damage; then the
-     * damage is reported instead.
+     * Returns the newest signed checkpoint, or null. If it cannot be validated and the ledger is corrupt, reports the
+     * corruption instead, because the signing key's entry may lie in the unreadable part.
      */
-    private Checkpointer.@Nullable SignedCheckpoint remembered() throws IOException {
+    private Checkpointer.@Nullable SignedCheckpoint newestSigned() throws IOException {
         try {
             return checkpointer.newest();
         } catch (CannotSignException e) {
-            CorruptionException damage = open.damage();
-            if (damage == null) {
+            CorruptionException corruption = open.damage();
+            if (corruption == null) {
                 throw e;
             }
-            throw new CorruptionException(damage.file(), damage.offset(), damage.length(), damage.reason(), e);
+            throw new CorruptionException(
+                    corruption.file(), corruption.offset(), corruption.length(), corruption.reason(), e);
         }
     }
 
-    /** As {@code BlockDb.newestCheckpoint}. */
+    /** Returns the newest signed checkpoint, or null if there is none. Signs nothing. */
     @Nullable
     public Checkpoint newest() throws IOException {
-        Checkpointer.SignedCheckpoint newest = remembered();
+        Checkpointer.SignedCheckpoint newest = newestSigned();
         return newest == null ? null : newest.checkpoint();
     }
 
-    /** As {@code BlockDb.receipt}. */
+    /** Returns the receipt of an entry, first signing a checkpoint if none covers it. */
     public Receipt receipt(long sequence) throws IOException {
         return receipts.of(sequence, covering(sequence));
     }
 
-    /** As {@code Engine.receipt}. */
+    /**
+     * Returns the receipt of an entry, usually without reading its block. The table and key are only hints for the
+     * index lookup.
+     *
+     * @param covering the checkpoint to use; null for the newest one, which is signed first if necessary
+     */
     public Receipt receipt(TableName table, byte[] key, long sequence, @Nullable Checkpoint covering)
             throws IOException {
         return receipts.of(table, key, sequence, covering != null ? covering : covering(sequence));
     }
 
-    /** As {@link ReceiptFactory#of}. */
+    /** Returns the receipt of an entry under a given checkpoint of this ledger, which must cover the entry. */
     public Receipt receipt(long sequence, Checkpoint covering) throws IOException {
         return receipts.of(sequence, covering);
     }
 
-    /** As {@link #receipt(long, Checkpoint)}. It neither reads nor shows the value. */
+    /** Returns the receipt of an entry under a given checkpoint, without reading or including the value. */
     public Receipt receiptWithoutValue(long sequence, Checkpoint covering) throws IOException {
         return receipts.of(sequence, covering, false);
     }
 
-    /** As {@code Engine.bodyOf}. */
+    /**
+     * Returns the block that contains an entry, through the receipt cache. The block may lack the values that are
+     * stored in frames of their own.
+     */
     public LedgerBlock bodyOf(long sequence) throws IOException {
         return receipts.blocks.of(sequence).block();
     }
 
-    /** A checkpoint that covers an entry. */
+    /** Returns a checkpoint that covers an entry, signing one if necessary. */
     private Checkpoint covering(long sequence) throws IOException {
         long entries = open.entries();
         if (sequence >= entries) {
@@ -199,7 +224,7 @@ public final class SigningService {
             throw new IllegalArgumentException(
                     "there is no entry " + sequence + ": the newest has sequence " + (entries - 1));
         }
-        Checkpointer.SignedCheckpoint newest = remembered();
+        Checkpointer.SignedCheckpoint newest = newestSigned();
         if (newest != null && sequence < newest.entries()) {
             return newest.checkpoint();
         }
@@ -220,22 +245,26 @@ public final class SigningService {
                         + " and wait for it.");
             }
         }
-        // The call above may have waited for the signature of another caller.
-        newest = remembered();
+        // bytesToReadBack() may have waited for the lock while another caller signed a checkpoint that covers the
+        // entry.
+        newest = newestSigned();
         return newest != null && sequence < newest.entries() ? newest.checkpoint() : checkpointer.checkpoint();
     }
 
-    /** As {@code BlockDb.consistency}. */
+    /**
+     * Returns a proof that the tree of the first {@code from} blocks is a prefix of the tree of the first {@code to}
+     * blocks.
+     */
     public ConsistencyProof consistency(long from, long to) throws IOException {
         return receipts.consistency(from, to);
     }
 
-    /** As {@code Stats.signedBlocks}. */
+    /** Returns the number of blocks in the newest signed checkpoint, without verifying it; 0 if none was signed. */
     public long newestSize() throws IOException {
         return checkpointer.newestSize();
     }
 
-    /** As {@code Stats.signingProblem}. */
+    /** Returns why checkpoints cannot be signed at present, or null if no problem is known. */
     @Nullable
     public String problem() {
         String key = keyProblem();
@@ -243,8 +272,8 @@ public final class SigningService {
     }
 
     /**
-     * Reads the private key now, so that nobody has to ask for a receipt to learn that it is unusable. Signers are
-     * tested in the background.
+     * Returns why this node's private key is unusable, or null. It reads the key file now, so that health reports show
+     * the problem before anyone requests a receipt. External signers are probed in the background.
      */
     private @Nullable String keyProblem() {
         if (replication == null || options.readOnly()) {
@@ -252,15 +281,15 @@ public final class SigningService {
         }
         checkpointer.files().signers().forEach(ExternalSigner::keepTesting);
         try {
-            open.index().checkReadable(); // without the index, finding the keys reads the whole ledger
+            open.index().checkReadable(); // Without the index, finding the keys would scan the whole ledger.
             String problem = SigningKeySelector.problem(checkpointer.files(), checkpointer.keys());
             return problem != null ? problem : replication.keyProblem();
         } catch (IOException e) {
-            return null; // a problem of the index or the ledger, which have reports of their own
+            return null; // The index or the ledger has failed, which is reported elsewhere.
         }
     }
 
-    /** As {@code BlockDb.keys}. */
+    /** Returns all signing keys of the ledger, active and retired, oldest first. */
     public List<LedgerKey> keys() throws IOException {
         List<LedgerKey> all = checkpointer.keys().all();
         if (all.isEmpty()) {
@@ -269,71 +298,91 @@ public final class SigningService {
         return all;
     }
 
-    /** As {@code BlockDb.prepareKey}. */
+    /** Adds the next signing key and has the old key endorse it. The old key keeps signing until {@link #rotate}. */
     public synchronized KeyRotation prepare(String author) throws IOException {
         requireReplication();
         return rotator.prepare(author);
     }
 
-    /** As {@code BlockDb.rotateKey}. */
+    /** Replaces the signing key: prepares a new key unless one is prepared, and retires the old one. */
     public synchronized KeyRotation rotate(String author) throws IOException {
         requireReplication();
         return rotator.rotate(author);
     }
 
-    /** As {@code BlockDb.replaceLostKey}. */
+    /**
+     * Adds a new signing key when no existing key can sign, and retires the unusable ones. In a cluster, it then waits
+     * a few seconds for the other members to get keys.
+     */
     public KeyRotation replaceLost(String author) throws IOException {
         Replication cluster = requireReplication();
         KeyRotation done;
         synchronized (this) {
             done = rotator.replaceLost(author);
         }
-        cluster.awaitNewKeys(); // The caller hands out the list of keys next, so it must be complete.
+        cluster.awaitNewKeys(); // The caller distributes the key list next, so it must include every member's new key.
         return done;
     }
 
-    /** As {@code BlockDb.addNodeKey}. */
+    /**
+     * Adds a key for this cluster member if it has no usable one.
+     *
+     * @return the height of a block that another member's checkpoint must cover before this member can sign; -1 if it
+     *     can sign already
+     */
     public synchronized long addNodeKey() throws IOException {
         requireReplication();
         return rotator.addNodeKey();
     }
 
-    /** As {@code BlockDb.acceptCheckpoint}. */
+    /**
+     * Verifies a checkpoint that another member signed, and stores it in the anchor file if it is newer than the one
+     * there.
+     */
     public void accept(Checkpoint signed) throws IOException {
         checkpointer.accept(signed);
     }
 
-    /** As {@code Engine.cosign}. */
+    /** Signs the tree of the first {@code blocks} blocks for another member, if this ledger has the same root there. */
     public Checkpoint cosign(long blocks, Hash root) throws IOException {
         requireReplication();
         return checkpointer.cosign(blocks, root);
     }
 
-    /** As {@link #cosign(long, Hash)}, with a confirmation that the caller has checked. */
+    /**
+     * Signs the tree of another member's checkpoint, together with the confirmation of a state root. The caller has
+     * checked the confirmation.
+     */
     public Checkpoint cosign(Checkpoint other, StateConfirmation confirmation) throws IOException {
         requireReplication();
         return checkpointer.cosign(other, confirmation);
     }
 
-    /** A checkpoint of at least this many blocks, with a confirmation that the caller has checked. */
+    /**
+     * Signs a checkpoint of at least {@code blocks} blocks, together with the confirmation of a state root. The caller
+     * has checked the confirmation.
+     */
     public Checkpoint confirm(StateConfirmation confirmation, long blocks) throws IOException {
         requireReplication();
         return checkpointer.confirm(confirmation, blocks);
     }
 
-    /** As {@code BlockDb.seal}. */
+    /** Signs the hash of part of an evidence file, as the extension line of a checkpoint of this ledger. */
     public Checkpoint seal(Checkpoint tree, Hash contents) throws IOException {
         requireWritableForEvidence();
         return checkpointer.seal(tree, contents);
     }
 
-    /** Signs a count that the caller has checked, with a checkpoint of this ledger. */
+    /** Signs an entry count, which the caller has checked, as the extension line of a checkpoint of this ledger. */
     public Checkpoint signCount(Checkpoint tree, EntryCount count) throws IOException {
         requireWritableForEvidence();
         return checkpointer.sign(tree, count);
     }
 
-    /** Signs a count that the caller has made, with the tree that ends where the count does. */
+    /**
+     * Signs an entry count, which the caller has computed, as the extension line of the checkpoint that ends at the
+     * last counted block.
+     */
     public Checkpoint signCount(EntryCount count) throws IOException {
         long blocks = count.end();
         return signCount(checkpointer.checkpointOf(blocks, open.ledger().tree().rootAt(blocks)), count);
@@ -346,15 +395,15 @@ public final class SigningService {
         }
     }
 
-    /** Reads the entries for one proof of state. */
+    /** Returns a new loader for the entries of one state proof. */
     public ReceiptFactory.Entries entries() {
         return receipts.new Entries();
     }
 
     /**
-     * A checkpoint of exactly the first blocks, signed by a key that they name.
+     * Returns a checkpoint of exactly {@code blocks} blocks, signed by a key that was added within those blocks.
      *
-     * @throws CannotSignException if this node has no such key
+     * @throws CannotSignException if this node's signing key was added later, or it cannot sign
      */
     public Checkpoint checkpointOf(long blocks) throws IOException {
         requireReplication();
@@ -370,15 +419,17 @@ public final class SigningService {
         return signed;
     }
 
-    /** Ends the tests of the signers and closes the cache of entry hashes, so that the database can be closed. */
+    /**
+     * Cancels the probes of the external signers and closes the entry hash cache, so that the database can be closed.
+     */
     public void stop() {
         checkpointer.files().signers().forEach(ExternalSigner::stop);
         entryHashes.close();
     }
 
     /**
-     * Signs a checkpoint of the writes since the last one, if that does not take long, and leaves the anchor as a plain
-     * note. A failure does not keep the database from being closed.
+     * Signs a final checkpoint if that is enabled and few bytes are left to verify, and converts the anchor file to a
+     * plain note. Failures are only logged, so that the database can still be closed.
      */
     public void signAtClose() {
         LedgerPoint head = open.ledger().head();

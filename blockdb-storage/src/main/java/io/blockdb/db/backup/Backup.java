@@ -45,45 +45,47 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Copies an open database, which others may write to meanwhile, into another directory: the ledger, the index, the
- * newest checkpoint, the time stamps, and on request the private keys. The writer may be another process. The copy ends
- * with a whole block; later blocks are not part of it.
- *
+ * Writes a snapshot backup of one ledger: copies an open database into another directory. The backup has the ledger,
+ * the index, the newest checkpoint, the RFC 3161 timestamps, and on request the private keys. This process or another
+ * one may write to the database meanwhile. The backup ends at a block boundary.
  * <ol>
- *   <li>Pin the current SSTables ({@link PinnedIndex}). Then sign a checkpoint; the copy ends with the newest block
- *       that it covers. If none can be signed, the copy ends with the newest block. The pinned index never goes beyond
- *       the end.
+ *   <li>Pin the current SSTables ({@link PinnedIndex}), and then sign a checkpoint. The backup ends with the newest
+ *       block that the checkpoint covers or, if none can be signed, with the ledger's newest block. The pinned index
+ *       never goes beyond that end.
  *   <li>Copy the ledger ({@link LedgerCopy}), then the SSTables and a manifest for them, then the checkpoint.
- *   <li>Write {@code BACKUP} ({@link BackupFormat}). This completes the backup. Until then the directory is still the
- *       previous backup, or an unfinished one.
+ *   <li>Write the description file {@code BACKUP} ({@link BackupFormat}). This is the commit point. Until then the
+ *       directory is still the previous backup, or an unfinished one.
  * </ol>
  *
- * <p>Crashes: the next run continues an interrupted one. The files of an earlier backup are read again, and replaced
- * only by verified ones. A longer file replaces the last segment, and index files that are no longer needed are deleted
- * at the end.
+ * <p>After a crash, the next run continues the interrupted one. The files of an earlier backup are read again, and
+ * replaced only by verified files. A longer file replaces the last segment, and obsolete SSTables are deleted at the
+ * end.
  *
- * <p>Threading: one thread; values may be erased meanwhile.
+ * <p>Not thread-safe. Other threads may erase values during the backup.
  */
 public final class Backup {
     private static final Logger LOG = LoggerFactory.getLogger(Backup.class);
 
-    /** A copy that could be a link must leave room for the database to double, and at least this many bytes. */
+    /**
+     * The least free space, in bytes, that must remain after copying a file that could be hard-linked instead. A larger
+     * database needs enough space to double in size.
+     */
     private static final long HEADROOM_MIN = 1L << 30;
 
     private final FileSystem fileSystem;
     private final DataDirectory source;
     private final Options options;
-    private final OpenLedger open;
-    private final BackupOptions how;
+    private final OpenLedger openLedger;
+    private final BackupOptions backupOptions;
     private final CopyProgress progress;
     private final FileCopies copies;
 
     private long bytesDone;
     private long bytesTotal;
-    private String notSigned = "";
-    private int kept;
-    private int linked;
-    private int copied;
+    private String unsignedReason = "";
+    private int filesKept;
+    private int filesLinked;
+    private int filesCopied;
     private long bytesCopied;
     private long erasedKept;
     private int segmentsShared;
@@ -91,41 +93,47 @@ public final class Backup {
     /** Supplies a signed checkpoint. */
     @FunctionalInterface
     public interface Checkpoints {
-        /** The checkpoint, or null if there is none. */
+        /** Returns the checkpoint, or null if there is none. */
         @Nullable
         Checkpoint get() throws IOException;
     }
 
-    /** Signs a checkpoint of the first blocks. */
+    /** Signs a checkpoint of a prefix of the ledger, given as a block count. */
     @FunctionalInterface
     public interface PrefixSigner {
         Checkpoint sign(long blocks) throws IOException;
     }
 
-    public Backup(DataDirectory source, Options options, OpenLedger open, BackupOptions how, CopyProgress progress) {
+    public Backup(
+            DataDirectory source,
+            Options options,
+            OpenLedger openLedger,
+            BackupOptions backupOptions,
+            CopyProgress progress) {
         this.fileSystem = options.environment().fileSystem();
         this.source = source;
         this.options = options;
-        this.open = open;
-        this.how = how;
+        this.openLedger = openLedger;
+        this.backupOptions = backupOptions;
         this.progress = progress;
         this.copies = new FileCopies(fileSystem);
     }
 
     /**
-     * Makes or updates the backup.
+     * Creates a backup in the directory, or updates the backup that is there.
      *
      * @param current supplies a checkpoint that covers all earlier writes; if the database is read-only, the newest
-     *     signed one
-     * @param newest supplies the newest signed checkpoint
+     *     signed checkpoint
+     * @param newest supplies the newest signed checkpoint, which is used if {@code current} cannot sign
+     * @param signer signs again if a concurrent erasure has extended the backup beyond its checkpoint
      * @throws BackupRefusedException if the directory holds anything but a backup of this ledger
      */
     public BackupReport run(Path directory, Checkpoints current, Checkpoints newest, PrefixSigner signer)
             throws IOException {
         Path target = outside(source.root(), directory);
-        CorruptionException damage = open.damage();
-        if (damage != null) {
-            throw damage;
+        CorruptionException corruption = openLedger.damage();
+        if (corruption != null) {
+            throw corruption;
         }
         checkTarget(target);
         boolean fresh = !fileSystem.exists(target);
@@ -138,9 +146,10 @@ public final class Backup {
     }
 
     /**
-     * The absolute path of a backup.
+     * Returns the absolute, normalised path of a backup directory, after checking that it does not overlap the
+     * database.
      *
-     * @throws IllegalArgumentException if it contains the database, or is inside it
+     * @throws IllegalArgumentException if either directory contains the other
      */
     public static Path outside(Path database, Path directory) {
         Path target = directory.toAbsolutePath().normalize();
@@ -151,15 +160,18 @@ public final class Backup {
         return target;
     }
 
-    /** Without its description, nobody knows whether a copy has blocks that the database has lost. */
-    static BackupRefusedException unknownContent(Path copy, CorruptionException damage) {
+    /**
+     * Returns the exception for a backup whose description file is corrupt. Such a backup is not updated, because it
+     * may have blocks that the database has lost.
+     */
+    static BackupRefusedException unknownContent(Path copy, CorruptionException corruption) {
         return new BackupRefusedException(
-                "the copy in " + copy + " cannot be updated, because its description is damaged: " + damage.getMessage()
-                        + "; choose another directory",
-                damage);
+                "the copy in " + copy + " cannot be updated, because its description is damaged: "
+                        + corruption.getMessage() + "; choose another directory",
+                corruption);
     }
 
-    /** Throws if the target holds anything but a backup of this ledger. Changes nothing. */
+    /** Throws if the target directory holds anything but a backup of this ledger. Modifies nothing. */
     private void checkTarget(Path target) throws IOException {
         if (!fileSystem.exists(target)) {
             return;
@@ -175,9 +187,9 @@ public final class Backup {
                 } catch (CorruptionException e) {
                     throw unknownContent(target, e);
                 }
-                if (!Objects.equals(found, open.ledger().ledgerId())) {
+                if (!Objects.equals(found, openLedger.ledger().ledgerId())) {
                     throw new BackupRefusedException(target + " contains a backup of ledger " + found + ", but this is "
-                            + open.ledger().ledgerId() + "; choose another directory");
+                            + openLedger.ledger().ledgerId() + "; choose another directory");
                 }
                 return;
             }
@@ -201,24 +213,25 @@ public final class Backup {
         BackupFormat.@Nullable Content before = fileSystem.exists(target.root().resolve(BackupFormat.FILE_NAME))
                 ? BackupFormat.read(fileSystem, target.root(), BackupFormat.FILE_NAME)
                 : null;
-        // Before the end of the ledger is chosen, because a write moves the breaks into a block.
-        List<Break> waiting = BreaksFile.read(fileSystem, source.root());
-        try (PinnedIndex index = PinnedIndex.of(fileSystem, source.root(), open, options.readOnly())) {
-            Checkpoint noted = checkpoint(current, newest);
+        // Read the pending recording gaps before choosing the backup's last block, because a write moves them from this
+        // file into a new block.
+        List<Break> pendingGaps = BreaksFile.read(fileSystem, source.root());
+        try (PinnedIndex index = PinnedIndex.of(fileSystem, source.root(), openLedger, options.readOnly())) {
+            Checkpoint checkpoint = checkpoint(current, newest);
             IndexVersion version = index.version();
-            LedgerPoint wanted = through(noted, version);
+            LedgerPoint wanted = chooseEnd(checkpoint, version);
             if (before != null && before.head().blocks() > wanted.blocks()) {
                 throw new BackupRefusedException(target.root() + " contains "
                         + before.head().blocks() + " blocks, but the database only " + wanted.blocks()
                         + ". Blocks are missing from the database, or it is an older copy");
             }
-            refuseIfWritten(target, before == null ? Ledger.GENESIS : before.head());
-            LedgerId ledgerId = open.ledger().ledgerId();
+            rejectIfWritten(target, before == null ? Ledger.GENESIS : before.head());
+            LedgerId ledgerId = openLedger.ledger().ledgerId();
             if (before == null) {
                 BackupFormat.write(
                         fileSystem, target.root(), BackupFormat.PART_NAME, content(ledgerId, wanted, false, false));
             }
-            bytesTotal = open.ledger().fileStats().bytesToRead() + version.totalBytes();
+            bytesTotal = openLedger.ledger().fileStats().bytesToRead() + version.totalBytes();
             List<BackupFormat.File> files = new ArrayList<>();
             LedgerPoint through =
                     copyLedger(target, ledgerId, before == null ? Ledger.GENESIS : before.head(), wanted, files);
@@ -226,14 +239,17 @@ public final class Backup {
             TimeStampCopier.backUp(options.environment(), source.root(), target.root(), ledgerId, through.blocks());
             MemberList.copy(fileSystem, source.root(), target.root());
             new FormerBackups(fileSystem, source.root()).passOn(target.root());
-            BreaksFile.write(fileSystem, target.root(), waiting);
+            BreaksFile.write(fileSystem, target.root(), pendingGaps);
             boolean keys = copyKeys(target) || (before != null && before.keys());
-            if (!options.readOnly() && notSigned.isEmpty() && noted != null && noted.treeSize() < through.blocks()) {
-                noted = signAgain(signer, through, noted);
+            if (!options.readOnly()
+                    && unsignedReason.isEmpty()
+                    && checkpoint != null
+                    && checkpoint.treeSize() < through.blocks()) {
+                checkpoint = signAgain(signer, through, checkpoint);
             }
-            long covered = writeCheckpoint(target, noted, through);
-            if (options.readOnly() && covered < through.blocks() && notSigned.isEmpty()) {
-                notSigned = "only the process that writes to the database can sign";
+            long covered = writeCheckpoint(target, checkpoint, through);
+            if (options.readOnly() && covered < through.blocks() && unsignedReason.isEmpty()) {
+                unsignedReason = "only the process that writes to the database can sign";
             }
             if (covered == 0 && before != null && before.checkpoint()) {
                 requireOldCheckpoint(target);
@@ -254,14 +270,14 @@ public final class Backup {
                     through.blocks(),
                     through.entries(),
                     covered,
-                    notSigned,
-                    kept,
-                    linked,
-                    copied,
+                    unsignedReason,
+                    filesKept,
+                    filesLinked,
+                    filesCopied,
                     bytesCopied,
                     erasedKept,
                     keys,
-                    record(target, time, through),
+                    registerBackup(target, time, through),
                     List.of(),
                     segmentsShared);
             report.warning().ifPresent(warning -> LOG.warn("{}: {}", target.root(), warning));
@@ -271,13 +287,16 @@ public final class Backup {
         }
     }
 
-    /** An update would overwrite the blocks that only the copy has. */
-    private void refuseIfWritten(DataDirectory target, LedgerPoint described) throws IOException {
+    /**
+     * Throws if the backup was used as a database, and has blocks that the source lacks, because an update would
+     * overwrite them. Otherwise removes the sign that a writer has opened the backup.
+     */
+    private void rejectIfWritten(DataDirectory target, LedgerPoint described) throws IOException {
         CopyTail tail = new CopyTail(target, options);
         LedgerPoint end = tail.writtenEnd();
         if (end.blocks() > described.blocks()
                 && (end.blocks() > syncedHead().blocks()
-                        || !open.ledger().pointAt(end.blocks()).lastHash().equals(end.lastHash()))) {
+                        || !openLedger.ledger().pointAt(end.blocks()).lastHash().equals(end.lastHash()))) {
             throw new BackupRefusedException("somebody has written to the copy " + target.root()
                     + ", so it has a block " + (end.blocks() - 1) + " that the database lacks. Nothing was changed."
                     + " Keep that copy if you need its writes, and choose another directory");
@@ -285,33 +304,42 @@ public final class Backup {
         tail.forgetWriter();
     }
 
-    /** No new checkpoint replaces that of the earlier backup, so a restore depends on it. */
+    /**
+     * Checks the earlier backup's checkpoint against the ledger. Called when no new checkpoint replaces it, so that a
+     * restore will depend on it.
+     */
     private void requireOldCheckpoint(DataDirectory target) throws IOException {
         Checkpoint old = readCheckpoint(fileSystem, target.root());
         LedgerIntegrityCheck proof = new LedgerIntegrityCheck(old.treeSize());
-        proof.run(open.ledger(), bytes -> {});
+        proof.run(openLedger.ledger(), bytes -> {});
         if (!Objects.equals(old.root(), proof.root()) || CheckpointSignatures.problem(old, proof.keys()) != null) {
             throw new BackupRefusedException(
                     target.root() + " has a damaged checkpoint, and no other is at hand; choose another directory");
         }
     }
 
-    /** An erasure has extended the copy, and a restore with keys would refuse its unsigned end. */
+    /**
+     * Signs a checkpoint up to {@code end}, after a concurrent erasure has extended the backup. A restore with trusted
+     * keys would reject the unsigned blocks. Returns {@code older} if signing fails.
+     */
     private Checkpoint signAgain(PrefixSigner signer, LedgerPoint end, Checkpoint older) throws IOException {
         try {
             return signer.sign(end.blocks());
         } catch (CannotSignException e) {
-            notSigned = String.valueOf(e.getMessage());
+            unsignedReason = String.valueOf(e.getMessage());
             return older;
         }
     }
 
-    /** The checkpoint for the backup, or null. A backup is possible without one. */
+    /**
+     * Returns the checkpoint for the backup: the current one, or else the newest one signed earlier. Returns null if
+     * there is neither, which does not prevent the backup.
+     */
     private @Nullable Checkpoint checkpoint(Checkpoints current, Checkpoints newest) throws IOException {
         try {
             return current.get();
         } catch (CannotSignException e) {
-            notSigned = String.valueOf(e.getMessage());
+            unsignedReason = String.valueOf(e.getMessage());
         }
         try {
             return newest.get();
@@ -322,19 +350,20 @@ public final class Backup {
     }
 
     /**
-     * Writes the checkpoint beside the backup, and into the anchor of the copied database.
+     * Writes the checkpoint to the backup's files {@code CHECKPOINT} and {@code keys/ANCHOR}.
      *
-     * @return number of blocks that it covers; 0 if there is no checkpoint, or if it covers more than the backup
+     * @return the number of blocks that the checkpoint covers; 0 if nothing was written, because there is no checkpoint
+     *     or it goes beyond the backup
      */
-    private long writeCheckpoint(DataDirectory target, @Nullable Checkpoint noted, LedgerPoint through)
+    private long writeCheckpoint(DataDirectory target, @Nullable Checkpoint checkpoint, LedgerPoint through)
             throws IOException {
-        if (noted == null || noted.treeSize() > through.blocks()) {
+        if (checkpoint == null || checkpoint.treeSize() > through.blocks()) {
             return 0;
         }
-        copies.write(AnchorFormat.signed(noted), target.root().resolve(BackupFormat.CHECKPOINT_NAME));
-        copies.write(AnchorFormat.signed(noted), target.keys().resolve(AnchorFormat.FILE_NAME));
+        copies.write(AnchorFormat.signed(checkpoint), target.root().resolve(BackupFormat.CHECKPOINT_NAME));
+        copies.write(AnchorFormat.signed(checkpoint), target.keys().resolve(AnchorFormat.FILE_NAME));
         fileSystem.syncDirectory(target.keys());
-        return noted.treeSize();
+        return checkpoint.treeSize();
     }
 
     private BackupFormat.Content content(LedgerId ledgerId, LedgerPoint through, boolean checkpoint, boolean keys) {
@@ -342,12 +371,17 @@ public final class Backup {
                 ledgerId, through, options.environment().clock().micros(), checkpoint, keys, List.of());
     }
 
-    /** The end of the copy: the end of the checkpoint, unless the index goes further or none was signed now. */
-    private LedgerPoint through(@Nullable Checkpoint noted, IndexVersion version) throws IOException {
+    /**
+     * Chooses where the backup ends: at the end of the checkpoint if that was just signed and the index goes no
+     * further, and otherwise at the ledger's newest block.
+     */
+    private LedgerPoint chooseEnd(@Nullable Checkpoint checkpoint, IndexVersion version) throws IOException {
         LedgerPoint reached = version.reached();
-        if (!options.readOnly() && notSigned.isEmpty()) {
-            if (noted != null && noted.treeSize() > 0 && (reached == null || noted.treeSize() >= reached.blocks())) {
-                return open.ledger().pointAt(noted.treeSize());
+        if (!options.readOnly() && unsignedReason.isEmpty()) {
+            if (checkpoint != null
+                    && checkpoint.treeSize() > 0
+                    && (reached == null || checkpoint.treeSize() >= reached.blocks())) {
+                return openLedger.ledger().pointAt(checkpoint.treeSize());
             }
         }
         return syncedHead();
@@ -376,8 +410,9 @@ public final class Backup {
                 bytes -> progress.done(bytesDone += bytes, bytesTotal));
         LedgerPoint start = from;
         for (LedgerPoint point = through; ; ) {
-            // Record the backup first, so that anyone who erases a value meanwhile learns about it.
-            record(target, options.environment().clock().micros(), point);
+            // Register the backup before copying, so that a concurrent erasure reports it as possibly containing the
+            // value.
+            registerBackup(target, options.environment().clock().micros(), point);
             LedgerCopy.Result copy = ledgerCopy.run(start, point);
             if (copy.unexplained().isEmpty()) {
                 erasedKept = copy.erasedKept();
@@ -396,22 +431,29 @@ public final class Backup {
                         0,
                         "the values of sequences " + copy.unexplained() + " are missing, but no entry erases them");
             }
-            // Copy only the new blocks. The old ones would bring more erasures, as long as the writer goes on.
+            // Copy only the new blocks. Copying the old ones again would meet further erased values for as long as the
+            // writer keeps erasing.
             start = point;
             point = head;
         }
     }
 
-    /** The bytes that a copy must leave free above the reserve, if a link can do in its place. */
+    /**
+     * Returns how many bytes above the disk reserve must stay free after copying a file that could be hard-linked
+     * instead.
+     */
     private long headroom() throws IOException {
-        long size = open.ledger().fileStats().bytes()
-                + open.index().state().tables().version().totalBytes();
-        return how.keptFree() + (how.link() ? Math.max(HEADROOM_MIN, size) : 0);
+        long size = openLedger.ledger().fileStats().bytes()
+                + openLedger.index().state().tables().version().totalBytes();
+        return backupOptions.keptFree() + (backupOptions.link() ? Math.max(HEADROOM_MIN, size) : 0);
     }
 
-    /** The newest block. A writer in this process syncs it; one in another process may have added to the ledger. */
+    /**
+     * Returns the ledger's newest block. If this process is the writer, the ledger is synced first. Otherwise it is
+     * refreshed, because the writing process may have appended blocks.
+     */
     private LedgerPoint syncedHead() throws IOException {
-        Ledger ledger = open.ledger();
+        Ledger ledger = openLedger.ledger();
         LedgerPoint head = options.readOnly() ? ledger.refresh(ledger.head()) : ledger.head();
         if (head == null) {
             throw new NoDatabaseException(
@@ -421,20 +463,20 @@ public final class Backup {
         return head;
     }
 
-    private void count(LedgerCopy.CopyMode what, long size) {
-        switch (what) {
-            case KEPT -> kept++;
-            case LINKED -> linked++;
+    private void count(LedgerCopy.CopyMode mode, long size) {
+        switch (mode) {
+            case KEPT -> filesKept++;
+            case LINKED -> filesLinked++;
             case COPIED -> {
-                copied++;
+                filesCopied++;
                 bytesCopied += size;
             }
         }
     }
 
     /**
-     * Copies the SSTables of a version and writes a manifest for them. Files that they replace are deleted when the
-     * backup is complete.
+     * Copies the pinned SSTables, and writes a manifest for them. The SSTables that they replace are deleted later,
+     * when the backup is complete.
      */
     private List<BackupFormat.File> copyIndex(DataDirectory target, PinnedIndex index) throws IOException {
         IndexVersion version = index.version();
@@ -449,19 +491,22 @@ public final class Backup {
         if (version.reached() != null) {
             Manifest.write(fileSystem, target.index(), version.withoutErasures());
         } else if (fileSystem.exists(target.index().resolve(Manifest.FILE_NAME))) {
-            // The database has rebuilt its index since the earlier backup, whose manifest names files that are deleted
-            // now.
+            // The database has rebuilt its index since the earlier backup, whose manifest lists SSTables that are about
+            // to be deleted.
             Manifest.write(fileSystem, target.index(), IndexVersion.begun());
         }
         return files;
     }
 
-    /** Copies the private keys if requested, and compares those that the copy has. */
+    /**
+     * Copies the private keys if requested, and compares those already in the backup with the originals. Returns
+     * whether the backup has any of the database's private keys.
+     */
     private boolean copyKeys(DataDirectory target) throws IOException {
         boolean any = false;
         for (String name : fileSystem.list(source.keys())) {
             Path to = target.keys().resolve(name);
-            if (name.endsWith(".pem") && (how.withKeys() || fileSystem.exists(to))) {
+            if (name.endsWith(".pem") && (backupOptions.withKeys() || fileSystem.exists(to))) {
                 try (ReadableFile key = fileSystem.openForReading(source.keys().resolve(name))) {
                     if (!fileSystem.exists(to)) {
                         copies.copy(key, to, true);
@@ -498,7 +543,7 @@ public final class Backup {
         fileSystem.syncDirectory(target.root());
     }
 
-    private boolean record(DataDirectory target, long time, LedgerPoint through) throws IOException {
+    private boolean registerBackup(DataDirectory target, long time, LedgerPoint through) throws IOException {
         if (options.readOnly()) {
             return false;
         }
@@ -507,12 +552,15 @@ public final class Backup {
         return true;
     }
 
-    /** On Windows, the next backup could not replace a link to a file that the database has open. */
+    /**
+     * Returns whether files may be hard-linked into the backup. Never on Windows, where the next backup could not
+     * replace a link to a file that the database has open.
+     */
     private boolean links() {
-        return how.link() && !fileSystem.protectsOpenFiles();
+        return backupOptions.link() && !fileSystem.protectsOpenFiles();
     }
 
-    /** Reads the checkpoint of a copy. */
+    /** Reads the file {@code CHECKPOINT} of a snapshot backup. Checks no signature. */
     public static Checkpoint readCheckpoint(FileSystem fileSystem, Path root) throws IOException {
         Path path = root.resolve(BackupFormat.CHECKPOINT_NAME);
 

@@ -33,9 +33,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a continuous backup once, from its first block to its newest restore point, and proves it.
+ * Verifies a continuous backup in one pass, from its first block to its newest restore point. Used both by
+ * {@code backup verify} and by a restore, which receives the verified blocks through a {@link Receiver}.
  *
- * <p>Threading: one thread.
+ * <p>Not thread-safe.
  */
 public final class BucketAudit implements BucketScanner.Sink {
     private final BucketObjects objects;
@@ -47,37 +48,54 @@ public final class BucketAudit implements BucketScanner.Sink {
 
     private PackCatalog catalog;
 
-    /** Null only in a salvage that has found none. */
+    /** The backup's newest restore point. Null only if a salvage has found none. */
     private @Nullable Point newest;
 
-    /** The point up to which blocks are proved. Null while {@link #lastProved} looks for it. */
-    private @Nullable Point goal;
+    /** The restore point up to which blocks are verified. Null while {@link #lastProved} searches for that point. */
+    private @Nullable Point target;
 
     /**
-     * What {@link #lastProved} has found so far: for the ends of retired keys, the newest point that must lead to them.
+     * The restore points among which {@link #lastProved} chooses. The map key lists, by shard, the end of a retired
+     * signing key with which the point's checkpoint must be consistent. Only the newest point is kept for each such
+     * list.
      */
     private final Map<List<Optional<KeyEnd>>, Point> candidates = new HashMap<>();
 
-    /** As in {@link SignatureAudit}. */
-    private final Set<Checkpoint> proved = new HashSet<>();
+    /**
+     * The checkpoints that {@link SignatureAudit} has accepted. A second pass inherits them, because it may stop before
+     * the blocks that justified them.
+     */
+    private final Set<Checkpoint> acceptedCheckpoints = new HashSet<>();
 
-    /** Where {@link #lastProved} must end. */
+    /**
+     * Tests whether a restore point, given by its ledger ends, is not later than the restore target of
+     * {@link #lastProved}.
+     */
     private Predicate<List<End>> earlyEnough = ends -> true;
 
     private @Nullable Receiver receiver;
 
+    /** Receives the blocks that {@link #read} reads from the backup. */
     public interface Receiver {
-        /** Takes a block whose hashes are right. Its checkpoint is checked at the end. */
+        /**
+         * Receives a block whose hashes are verified. The checkpoint that covers the block is checked only at the end
+         * of the pass.
+         */
         void take(int shard, LedgerBlock block, Values values) throws IOException;
 
-        /** Takes a block after the goal. Such blocks may come twice, or with gaps. */
+        /** Receives an unverified block after the target restore point. Such blocks may be repeated, or skipped. */
         void takeUnproved(int shard, LedgerBlock block) throws IOException;
 
-        /** All blocks of the first steps have come. */
+        /** Reports that all blocks of the first {@code steps} backup steps have been delivered. */
         void reached(long steps) throws IOException;
     }
 
-    /** @param salvage whether to read on after an object that is lost */
+    /**
+     * Lists the backup, and finds its newest restore point.
+     *
+     * @param trusted a verifier for each ledger; or empty, to trust the keys recorded in the ledgers
+     * @param salvage whether to continue past missing or corrupt objects
+     */
     public BucketAudit(BucketObjects objects, List<CheckpointVerifier> trusted, boolean salvage, CopyProgress progress)
             throws IOException {
         this.objects = objects;
@@ -89,14 +107,20 @@ public final class BucketAudit implements BucketScanner.Sink {
         findNewest();
     }
 
-    /** Begins a second read. It knows which checkpoints this one has proved with the blocks after them. */
+    /**
+     * Returns an audit for a second pass over the backup. It inherits the checkpoints that this pass has accepted,
+     * because accepting them may need blocks that the second pass does not read.
+     */
     public BucketAudit again() throws IOException {
         BucketAudit next = new BucketAudit(objects, trusted, salvage, progress);
-        next.proved.addAll(proved);
+        next.acceptedCheckpoints.addAll(acceptedCheckpoints);
         return next;
     }
 
-    /** The point is newer than the listing, so it covers all packs. */
+    /**
+     * Finds the newest restore point. The points are listed after the pack files, so the result covers all pack files
+     * in the catalog.
+     */
     private void findNewest() throws IOException {
         long last = objects.lastPoint();
         Point found = catalog.newestPoint(ends -> true);
@@ -104,7 +128,7 @@ public final class BucketAudit implements BucketScanner.Sink {
             found = last > (found == null ? -1 : found.number()) ? objects.point(last, LENGTH_MAX) : found;
         } catch (CorruptionException e) {
             if (objects.lastPoint() > last) {
-                findNewest(); // A server has packed and deleted the point since it was listed.
+                findNewest(); // A server has packed and deleted the restore point since it was listed.
                 return;
             }
             if (!salvage) {
@@ -137,12 +161,16 @@ public final class BucketAudit implements BucketScanner.Sink {
         return newest;
     }
 
-    /** The objects that were missing or damaged. */
+    /** Returns an exception for each missing or corrupt object found so far. */
     public List<CorruptionException> damage() {
         return damage;
     }
 
-    /** As {@code ContinuousBackup.verify}. */
+    /**
+     * Reads and verifies the whole backup: the ledgers up to the newest restore point, and the timestamps and notes.
+     *
+     * @throws BackupRefusedException if anything is missing or corrupt, or the trusted keys have not signed all blocks
+     */
     public BucketReport verify() throws IOException {
         try {
             aimAt(Objects.requireNonNull(newest));
@@ -165,16 +193,20 @@ public final class BucketAudit implements BucketScanner.Sink {
         objects.requireNoneHidden();
     }
 
-    /** Finds the last point that can be proved. One ledger without trusted keys can end at any block. */
-    public Point lastProved(Predicate<List<End>> early) throws IOException {
-        earlyEnough = early;
+    /**
+     * Reads the whole backup, and returns the newest restore point that can be verified and satisfies
+     * {@code notTooLate}. A single ledger without trusted keys needs no stored restore point, so the result may then be
+     * a synthetic point at its last intact block.
+     */
+    public Point lastProved(Predicate<List<End>> notTooLate) throws IOException {
+        earlyEnough = notTooLate;
         scan(0, true);
         Point found = candidates.values().stream()
                 .sorted(Comparator.comparingLong(Point::number).reversed())
                 .filter(point -> inEach(point, BucketLedgerVerifier::accepts).allMatch(accepted -> accepted))
                 .findFirst()
                 .orElse(null);
-        if (trusted.isEmpty() && ledgers.size() == 1 && End.blocks(ends()) > 0 && early.test(ends())) {
+        if (trusted.isEmpty() && ledgers.size() == 1 && End.blocks(ends()) > 0 && notTooLate.test(ends())) {
             Checkpoint signed = found == null ? null : found.shards().get(0).checkpoint();
             return new Point(BucketFormat.PLAIN, 0, 0, 0, List.of(new Shard(ends().get(0), 0, signed)));
         }
@@ -187,7 +219,10 @@ public final class BucketAudit implements BucketScanner.Sink {
         return found;
     }
 
-    /** After {@link #lastProved}: says so if another key of a ledger has signed the newest point. Otherwise empty. */
+    /**
+     * Returns advice for the operator if the newest restore point is signed by a key that its ledger lists but that is
+     * not trusted, as after a key rotation. Otherwise returns an empty string. Call it after {@link #lastProved}.
+     */
     public String rotation() {
         Point point = newest;
         return point == null || point.shards().size() != ledgers.size()
@@ -198,40 +233,46 @@ public final class BucketAudit implements BucketScanner.Sink {
                         .orElse("");
     }
 
-    private <T> Stream<T> inEach(Point point, BiFunction<BucketLedgerVerifier, Shard, T> question) {
+    private <T> Stream<T> inEach(Point point, BiFunction<BucketLedgerVerifier, Shard, T> function) {
         return IntStream.range(0, ledgers.size())
                 .mapToObj(shard ->
-                        question.apply(ledgers.get(shard), point.shards().get(shard)));
+                        function.apply(ledgers.get(shard), point.shards().get(shard)));
     }
 
-    /** Sets the point up to which blocks are proved, before the first of them comes. */
+    /** Sets the restore point up to which blocks are verified. Call it before those blocks are read. */
     public void aimAt(Point point) throws CorruptionException {
         requireShards(point.shards().size(), BucketObjects.POINTS);
         for (int shard = 0; shard < ledgers.size(); shard++) {
             ledgers.get(shard).expect(point.shards().get(shard).checkpoint());
         }
-        goal = point;
+        target = point;
     }
 
-    /** Checks a block that an interrupted restore has written. */
+    /** Verifies a block that an interrupted restore has already written, so that it need not be downloaded again. */
     public void replay(int shard, LedgerBlock block, Values values) throws IOException {
         ledgers.get(shard).add(block, values, false);
     }
 
     /**
-     * Reads from a step on, and proves the blocks up to the goal.
+     * Reads the backup from the step {@code firstStep} on, verifies the blocks up to the restore point set by
+     * {@link #aimAt}, and passes them to the receiver.
      *
-     * @param whole whether the goal is the newest point, and an erasure must explain each missing value
+     * @param whole whether that point is the newest one, so that each missing value must have an erasure entry
      */
-    public BucketReport read(long first, boolean whole, Receiver taker) throws IOException {
-        receiver = taker;
-        scan(first, whole);
+    public BucketReport read(long firstStep, boolean whole, Receiver blockReceiver) throws IOException {
+        receiver = blockReceiver;
+        scan(firstStep, whole);
         return prove(whole, 0);
     }
 
-    /** @param follow whether to go on to a newer point if a server has packed, or removed an erased value, meanwhile */
-    private void scan(long first, boolean follow) throws IOException {
-        try (BucketScanner scanner = new BucketScanner(objects, catalog, first, this)) {
+    /**
+     * Reads the backup from the step {@code firstStep} up to the newest restore point.
+     *
+     * @param follow whether to continue to a newer restore point if a running server has meanwhile written a pack file
+     *     or removed an erased value
+     */
+    private void scan(long firstStep, boolean follow) throws IOException {
+        try (BucketScanner scanner = new BucketScanner(objects, catalog, firstStep, this)) {
             long end = newest == null ? 0 : newest.steps();
             end = salvage ? objects.stepsEnd(Math.max(end, catalog.end())) : end;
             while (scanner.position() < end) {
@@ -247,7 +288,7 @@ public final class BucketAudit implements BucketScanner.Sink {
                     findNewest();
                     Point newer = Objects.requireNonNull(newest);
                     end = newer.steps();
-                    if (goal != null) {
+                    if (target != null) {
                         aimAt(newer);
                     }
                 }
@@ -283,9 +324,9 @@ public final class BucketAudit implements BucketScanner.Sink {
         for (int shard = 0; shard < ledgers.size(); shard++) {
             BucketLedgerVerifier ledger = ledgers.get(shard);
             Values own = shard < values.size() ? values.get(shard) : new Values(0);
-            long limit = goal == null
+            long limit = target == null
                     ? Long.MAX_VALUE
-                    : goal.shards().get(shard).end().blocks();
+                    : target.shards().get(shard).end().blocks();
             for (LedgerBlock block : blocks.shards().get(shard)) {
                 long height = block.header().height();
                 if (height >= limit) {
@@ -310,7 +351,7 @@ public final class BucketAudit implements BucketScanner.Sink {
             return;
         }
         requireAt(point);
-        if (goal == null
+        if (target == null
                 && earlyEnough.test(point.ends())
                 && inEach(point, BucketLedgerVerifier::mayAccept).allMatch(accepted -> accepted)) {
             candidates.put(inEach(point, BucketLedgerVerifier::endFor).toList(), point);
@@ -333,10 +374,10 @@ public final class BucketAudit implements BucketScanner.Sink {
         }
     }
 
-    /** The first object says how many ledgers there are. */
+    /** Checks an object's shard count. The first object read determines the expected count. */
     private void requireShards(int found, String where) throws CorruptionException {
         if (ledgers.isEmpty()) {
-            Stream.generate(() -> new BucketLedgerVerifier(trusted, proved))
+            Stream.generate(() -> new BucketLedgerVerifier(trusted, acceptedCheckpoints))
                     .limit(found)
                     .forEach(ledgers::add);
         }
@@ -346,7 +387,7 @@ public final class BucketAudit implements BucketScanner.Sink {
     }
 
     private BucketReport prove(boolean whole, long oldValues) throws IOException {
-        Point point = Objects.requireNonNull(goal);
+        Point point = Objects.requireNonNull(target);
         requireAt(point);
         List<RestoreReport> reports = new ArrayList<>();
         long kept = 0;

@@ -6,25 +6,29 @@ import java.time.Duration;
 import java.time.InstantSource;
 
 /**
- * Keeps the breaks in a note of the continuous backup, because the blocks of a restore point lack those that were still
- * waiting. The note only grows, and so serves every restore point.
+ * Stores the database's recording gaps ("breaks") in a {@link BucketNote} of the continuous backup, because the
+ * backed-up blocks lack the gaps that are still pending. The list only grows, so the newest list is valid for every
+ * restore point.
  *
- * <p>Threading: one thread at a time.
+ * <p>Not thread-safe.
  */
 public final class BucketBreakList {
-    /** A note that is lost or damaged is written again after this time. */
-    private static final Duration CHECK_PAUSE = Duration.ofMinutes(10);
+    /** How often the stored list is read again, so that it is rewritten if it is missing or corrupt. */
+    private static final Duration CHECK_INTERVAL = Duration.ofMinutes(10);
 
     private final BucketObjects objects;
-    private final Countdown pause;
-    private BreakList added = BreakList.EMPTY;
+    private final Countdown untilCheck;
+    private BreakList lastAdded = BreakList.EMPTY;
 
     public BucketBreakList(BucketObjects objects, InstantSource clock) {
         this.objects = objects;
-        this.pause = new Countdown(clock);
+        this.untilCheck = new Countdown(clock);
     }
 
-    /** Empty if the note is damaged, which {@link BucketFiles} reports. */
+    /**
+     * Reads the stored recording gaps. Returns an empty list if the object is missing or corrupt; {@link BucketFiles}
+     * reports the corruption.
+     */
     public static BreakList read(BucketObjects objects) throws IOException {
         return parse(BucketNote.read(objects, BucketNote.BREAKS));
     }
@@ -34,13 +38,13 @@ public final class BucketBreakList {
         return intact == null ? BreakList.EMPTY : intact;
     }
 
-    /** As {@code ContinuousBackup.addBreaks}. */
+    /** Merges recording gaps into the stored list. Sends no request if the same gaps were merged recently. */
     public void add(BreakList known) throws IOException {
-        if (!known.isEmpty() && (pause.hasEnded() || !known.equals(added))) {
+        if (!known.isEmpty() && (untilCheck.hasEnded() || !known.equals(lastAdded))) {
             BucketNote note = BucketNote.read(objects, BucketNote.BREAKS);
             note.update(objects, parse(note).merge(known).text());
-            added = known;
-            pause.start(CHECK_PAUSE);
+            lastAdded = known;
+            untilCheck.start(CHECK_INTERVAL);
         }
     }
 }

@@ -20,13 +20,13 @@ import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * Encrypts each object, and each part of a pack, with AES-256-GCM. docs/internals/formats.md describes the bytes.
+ * Encrypts each object of a continuous backup, and each part of a pack file, with AES-256-GCM.
+ * docs/internals/formats.md specifies the format.
  *
- * <p>A key that is missing or wrong is a {@link BackupRefusedException}. It must never be a
- * {@link CorruptionException}, because a writer replaces damaged objects. Only a salvage asks for that, with
- * {@link #skipUnopened}.
+ * <p>A missing or wrong key causes a {@link BackupRefusedException}. It must not cause a {@link CorruptionException},
+ * because a writer replaces corrupt objects. Only a salvage opts into that, with {@link #skipUnopened}.
  *
- * <p>Threading: any thread.
+ * <p>Thread-safe.
  */
 final class BucketCipher {
     private static final int VERSION = 3;
@@ -37,8 +37,9 @@ final class BucketCipher {
     private static final int LENGTH_MIN = HEAD_LENGTH + TAG_LENGTH + Integer.BYTES;
 
     /**
-     * The plain bytes under one tag. The JVM uses the processor's AES instructions only after some thousand calls, and
-     * is 30 times slower until then. With one call for each object, a restore never gets there.
+     * The number of plaintext bytes per authentication tag. It is small because the JVM uses the processor's AES
+     * instructions only after some thousand calls, and is 30 times slower until then. With one call per object, a
+     * restore would never reach that number.
      */
     private static final int SEGMENT_LENGTH = 4096;
 
@@ -46,13 +47,16 @@ final class BucketCipher {
     private final String url;
     private final SecureRandom random = new SecureRandom();
 
-    /** Whether the backup is known to be encrypted. Only then is a plain object damage, and no wrong setting. */
-    private volatile boolean confirmed;
+    /**
+     * Whether the backup is known to be encrypted. Only then does a plaintext object indicate corruption, rather than a
+     * key given by mistake.
+     */
+    private volatile boolean knownEncrypted;
 
-    /** By the name of an object: the id of the key that it needs and the key file lacks. */
-    private final Map<String, String> unopened = new ConcurrentSkipListMap<>();
+    /** Maps the name of each object that could not be decrypted to the id of the missing key. */
+    private final Map<String, String> missingKeyIds = new ConcurrentSkipListMap<>();
 
-    private volatile boolean skipsUnopened;
+    private volatile boolean missingKeyIsCorruption;
 
     BucketCipher(BackupEncryption keys, String url) {
         this.keys = keys;
@@ -63,25 +67,29 @@ final class BucketCipher {
         return !keys.ids().isEmpty();
     }
 
-    /** Notes that the mark calls the backup encrypted. */
+    /** Records that the backup is known to be encrypted, from its marker object or a successful decryption. */
     void confirm() {
-        confirmed = true;
+        knownEncrypted = true;
     }
 
-    /** As {@link MissingBackupKeys#skip}. */
+    /** From now on, treats an object whose key is missing as corrupt, so that a salvage continues past it. */
     void skipUnopened() {
-        skipsUnopened = true;
+        missingKeyIsCorruption = true;
     }
 
     Map<String, String> unopened() {
-        return unopened;
+        return missingKeyIds;
     }
 
     static CorruptionException unopened(String name, String keyId) {
         return new CorruptionException(name, 0, 0, "the object needs the backup key " + keyId);
     }
 
-    /** @param part its number in a pack, or 0 */
+    /**
+     * Encrypts an object, or one part of a pack file. Returns {@code plain} unchanged if no key is configured.
+     *
+     * @param part the part's number within a pack file, or 0 for any other object
+     */
     byte[] encrypt(String name, long part, byte[] plain) {
         if (!isOn()) {
             return plain;
@@ -89,7 +97,8 @@ final class BucketCipher {
         String id = keys.ids().get(0);
         byte[] salt = new byte[HEAD_LENGTH - SALT_AT];
         random.nextBytes(salt);
-        // The kind stays in front. So an older release sees a newer format, and no damage that it would repair.
+        // The first byte, the object's kind, stays in plaintext. An older release then reports a newer format, instead
+        // of corruption that it would repair.
         ByteBuffer out = ByteBuffer.allocate(plain.length + LENGTH_MIN + plain.length / SEGMENT_LENGTH * TAG_LENGTH)
                 .put(plain.length == 0 ? 0 : plain[0]);
         byte[] object = out.put((byte) VERSION)
@@ -105,7 +114,10 @@ final class BucketCipher {
         return out.putInt(end, BucketFormat.crc(object, end)).array();
     }
 
-    /** Undoes {@link #encrypt}. */
+    /**
+     * Authenticates and decrypts the result of {@link #encrypt}. Returns a plaintext object unchanged if no key is
+     * configured.
+     */
     byte[] decrypt(String name, long part, byte[] object) throws IOException {
         boolean encrypted = object.length >= LENGTH_MIN && object[1] == VERSION;
         if (!encrypted && !isOn()) {
@@ -114,7 +126,7 @@ final class BucketCipher {
         BucketFormat.checkSum(name, object);
         if (!encrypted) {
             BucketFormat.checkVersion(name, object[1] & 0xff);
-            throw confirmed
+            throw knownEncrypted
                     ? new CorruptionException(name, 0, 0, "expected an encrypted object, found a plain one")
                     : new BackupRefusedException(
                             url + " is not encrypted, but a backup key is given: " + name + " is"
@@ -123,8 +135,8 @@ final class BucketCipher {
         String id = HexFormat.of().formatHex(object, ID_AT, SALT_AT);
         byte[] key = keys.derive(id, Arrays.copyOfRange(object, SALT_AT, HEAD_LENGTH));
         if (key == null) {
-            unopened.put(name, id);
-            throw skipsUnopened ? unopened(name, id) : lacksKey(name + " needs the key " + id);
+            missingKeyIds.put(name, id);
+            throw missingKeyIsCorruption ? unopened(name, id) : lacksKey(name + " needs the key " + id);
         }
         int body = object.length - LENGTH_MIN;
         if (body % (SEGMENT_LENGTH + TAG_LENGTH) >= SEGMENT_LENGTH) {
@@ -150,17 +162,18 @@ final class BucketCipher {
     }
 
     /**
-     * Fills one of the two arrays from the other. Each object has a key of its own, so the nonce is the segment's
-     * number. Only the last segment is not full, so an object cannot be cut after a tag.
+     * Encrypts {@code plain} into {@code object}, or decrypts in the other direction, segment by segment. Each object
+     * has its own derived key, so the segment number is a safe nonce. The last segment is always shorter than a full
+     * one, so truncation at a segment boundary is detected.
      */
     private static void convert(int mode, byte[] key, String name, long part, byte[] plain, byte[] object)
             throws GeneralSecurityException {
         Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding");
         SecretKeySpec secret = new SecretKeySpec(key, "AES");
-        byte[] place = (name + " " + part).getBytes(UTF_8);
-        byte[] associated = ByteBuffer.allocate(HEAD_LENGTH + place.length)
+        byte[] context = (name + " " + part).getBytes(UTF_8);
+        byte[] associated = ByteBuffer.allocate(HEAD_LENGTH + context.length)
                 .put(object, 0, HEAD_LENGTH)
-                .put(place)
+                .put(context)
                 .array();
         ByteBuffer nonce = ByteBuffer.allocate(12);
         for (int number = 0; number <= plain.length / SEGMENT_LENGTH; number++) {

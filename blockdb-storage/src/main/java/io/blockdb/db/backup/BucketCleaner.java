@@ -19,40 +19,57 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Deletes the objects that packs have replaced: erasable values at once, and the others when their locks have ended.
- * Right before it deletes an object, the pack in its place is read and compared with the ledgers.
+ * Garbage-collects the objects of a continuous backup that pack files have replaced. Objects with erasable values are
+ * deleted at once, and the others after their object locks have expired. Shortly before an object is deleted, the pack
+ * file that replaces it is read and compared with the ledgers.
  *
- * <p>Each method deletes about one page of objects, and returns whether there may be more to do.
+ * <p>{@link #deleteValues} and {@link #deleteUnlocked} each delete about one listing page of objects, and return
+ * whether there may be more to do.
  *
- * <p>Threading: one thread.
+ * <p>Confined to the maintenance thread.
  */
 final class BucketCleaner {
     private static final Duration PAUSE = Duration.ofHours(1);
 
-    /** A backup of an older release has millions of locked objects. They are listed less often. */
+    /**
+     * Extends the pause between two passes for each listing page of the last pass. A backup written by an older release
+     * can have millions of locked objects, and is thus listed less often.
+     */
     private static final Duration PAUSE_PER_PAGE = Duration.ofSeconds(30);
 
-    /** The locks of merged packs end one by one. Deleting them together saves readings of the pack in their place. */
+    /**
+     * How often pack files that were merged into larger ones are deleted. Their locks expire one by one, and deleting
+     * them together avoids reading the merged pack file for each.
+     */
     private static final Duration PACKS_PAUSE = Duration.ofDays(1);
 
-    /** At the default interval, this many restore points cover half an hour. */
+    /**
+     * How many restore points back {@link #deleteLateValues} searches. At the default upload interval, they cover half
+     * an hour.
+     */
     private static final int RECENT_POINTS = 900;
 
     private final BucketObjects objects;
     private final PackStore packs;
     private final BucketPolicy policy;
     private final ObjectAges ages;
-    private final Countdown pause;
-    private final Countdown packsPause;
+    private final Countdown untilNextPass;
+    private final Countdown untilPackDeletion;
 
-    /** Runs while objects with a longer lock are left alone, because each attempt would read their packs. */
-    private final Countdown refusedPause;
+    /**
+     * The time until deletes that the bucket has rejected, because of a longer lock, are retried. Each attempt would
+     * read the objects' pack files again.
+     */
+    private final Countdown untilRetry;
 
-    private final SequenceSet refusedSteps = new SequenceSet();
-    private final SequenceSet refusedPoints = new SequenceSet();
-    private final Set<Version> refusedPacks = new HashSet<>();
+    private final SequenceSet rejectedSteps = new SequenceSet();
+    private final SequenceSet rejectedPoints = new SequenceSet();
+    private final Set<Version> rejectedPacks = new HashSet<>();
 
-    /** The last names that this pass has seen; empty before the first page. */
+    /**
+     * The name of the step after which the current pass continues its listing; empty before the first page.
+     * {@link #lastPoint} is the same for restore points.
+     */
     private String lastStep = "";
 
     private String lastPoint = "";
@@ -63,9 +80,9 @@ final class BucketCleaner {
         this.packs = packs;
         this.policy = policy;
         this.ages = new ObjectAges(objects, policy);
-        this.pause = new Countdown(policy.clock());
-        this.packsPause = new Countdown(policy.clock());
-        this.refusedPause = new Countdown(policy.clock());
+        this.untilNextPass = new Countdown(policy.clock());
+        this.untilPackDeletion = new Countdown(policy.clock());
+        this.untilRetry = new Countdown(policy.clock());
     }
 
     boolean deleteValues() throws IOException {
@@ -104,8 +121,9 @@ final class BucketCleaner {
     }
 
     /**
-     * Deletes the values of recent steps for which a higher generation exists. They appear if a request of a crashed or
-     * timed-out writer is stored after an erasure has replaced that object, and then have the erased value again.
+     * Deletes outdated generations of the values objects of recent steps. Such an object appears if a request of a
+     * crashed or timed-out writer arrives after an erasure has replaced the object, and it contains the erased value
+     * again.
      */
     void deleteLateValues(Point newest) throws IOException {
         Point earlier = objects.intactPointBelow(Math.max(0, newest.number() - RECENT_POINTS));
@@ -122,7 +140,10 @@ final class BucketCleaner {
         }
     }
 
-    /** The unlocked objects of packs that a larger pack or a higher generation replaces. */
+    /**
+     * Returns the unlocked object versions below {@code prefix} that a larger pack file or a higher generation
+     * supersedes. Returns none if a superseding pack file fails its check.
+     */
     private List<Version> replacedPacks(String prefix, PackListing listing) throws IOException {
         PackCatalog catalog = packs.catalog();
         List<PackRange> live = catalog.live();
@@ -131,7 +152,7 @@ final class BucketCleaner {
         for (Version version : listing.versions(prefix)) {
             PackRange range = PackRange.of(version.name());
             if (range == null
-                    || refusedPacks.contains(version)
+                    || rejectedPacks.contains(version)
                     || (needed.contains(range)
                             && version.name().compareTo(catalog.name(BucketObjects.stem(version.name()))) >= 0)
                     || !catalog.all().contains(range)
@@ -149,35 +170,38 @@ final class BucketCleaner {
         return replaced;
     }
 
-    /** Deletes steps, points and packs. The bucket refuses those with a longer lock, and a later pass tries again. */
+    /**
+     * Deletes steps, restore points and pack files that are superseded and whose locks should have expired. The bucket
+     * rejects those with a longer lock, and a later pass retries them. Returns whether there may be more to do.
+     */
     boolean deleteUnlocked() throws IOException {
-        if (!pause.hasEnded()) {
+        if (!untilNextPass.hasEnded()) {
             return false;
         }
-        if (refusedPause.hasEnded()) {
-            refusedSteps.drain();
-            refusedPoints.drain();
-            refusedPacks.clear();
-            refusedPause.start(BucketScrubber.READING_PERIOD);
+        if (untilRetry.hasEnded()) {
+            rejectedSteps.drain();
+            rejectedPoints.drain();
+            rejectedPacks.clear();
+            untilRetry.start(BucketScrubber.READING_PERIOD);
         }
         Boundary old = oldEnd();
         if (old != null && (deletePoints(old) || deleteSteps(old))) {
             pages++;
             return true;
         }
-        if (packsPause.hasEnded()) {
-            refusedPacks.addAll(
+        if (untilPackDeletion.hasEnded()) {
+            rejectedPacks.addAll(
                     objects.bucket().deleteVersions(replacedPacks(PackRange.PACKS, new PackListing(objects, null))));
-            packsPause.start(PACKS_PAUSE);
+            untilPackDeletion.start(PACKS_PAUSE);
         }
-        pause.start(PAUSE.plus(PAUSE_PER_PAGE.multipliedBy(pages)));
+        untilNextPass.start(PAUSE.plus(PAUSE_PER_PAGE.multipliedBy(pages)));
         lastStep = "";
         lastPoint = "";
         pages = 0;
         return true;
     }
 
-    /** The end of the last pack whose steps are old enough to go, or null. */
+    /** Returns the end of the newest pack file whose steps are old enough to be deleted, or null if there is none. */
     private @Nullable Boundary oldEnd() throws IOException {
         List<PackRange> live = packs.catalog().live();
         for (int i = live.size() - 1; i >= 0; i--) {
@@ -193,13 +217,16 @@ final class BucketCleaner {
         return null;
     }
 
-    /** The last point stays, because it may be the newest of all. */
+    /**
+     * Deletes one page of the restore points before {@code old}, and returns whether there were any. The last point
+     * before that boundary is kept, because it may be the backup's newest.
+     */
     private boolean deletePoints(Boundary old) throws IOException {
         String kept = BucketObjects.pointName(Math.max(0, old.points() - 1));
         List<Version> page =
                 objects.versions(BucketObjects.POINTS, Collections.max(List.of(kept, lastPoint)), BucketObjects.PAGE);
         page.removeIf(version -> version.name().compareTo(kept) <= 0);
-        lastPoint = delete(page, BucketObjects::reversed, Boundary::points, refusedPoints, lastPoint);
+        lastPoint = delete(page, BucketObjects::reversed, Boundary::points, rejectedPoints, lastPoint);
         return !page.isEmpty();
     }
 
@@ -207,23 +234,26 @@ final class BucketCleaner {
         String kept = BucketObjects.stepName(old.steps());
         List<Version> page = objects.versions(BucketObjects.STEPS, lastStep, BucketObjects.PAGE);
         page.removeIf(version -> version.name().compareTo(kept) >= 0);
-        lastStep = delete(page, number -> number, Boundary::steps, refusedSteps, lastStep);
+        lastStep = delete(page, number -> number, Boundary::steps, rejectedSteps, lastStep);
         return !page.isEmpty();
     }
 
-    /** Returns the name after which the pass goes on. */
+    /**
+     * Deletes the unlocked versions in a page of steps or restore points, if their pack files pass the check. Returns
+     * the name after which the listing continues.
+     */
     private String delete(
             List<Version> page,
             LongUnaryOperator numbering,
             ToLongFunction<Boundary> measure,
-            SequenceSet refused,
+            SequenceSet rejected,
             String last)
             throws IOException {
         List<Version> unlocked = new ArrayList<>();
         SequenceSet numbers = new SequenceSet();
         for (Version version : page) {
             long number = numbering.applyAsLong(BucketObjects.number(version.name()));
-            if (policy.hasOutlived(version, policy.stepLock()) && !refused.contains(number)) {
+            if (policy.hasOutlived(version, policy.stepLock()) && !rejected.contains(number)) {
                 unlocked.add(version);
                 numbers.add(number);
             }
@@ -232,7 +262,7 @@ final class BucketCleaner {
             return last;
         }
         for (Version locked : objects.bucket().deleteVersions(unlocked)) {
-            refused.add(numbering.applyAsLong(BucketObjects.number(locked.name())));
+            rejected.add(numbering.applyAsLong(BucketObjects.number(locked.name())));
         }
         return page.get(page.size() - 1).name();
     }

@@ -33,15 +33,16 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds where some ledgers and their continuous backup part, and reads what each side has from there on. It writes
- * nothing. The work grows with the difference, and not with the common blocks.
+ * Finds the blocks at which a database's ledgers and their continuous backup diverge, and summarises what each side has
+ * after them. Writes nothing. The cost depends on the size of the difference, not on the number of common blocks.
  *
- * <p>Threading: one thread, for one comparison.
+ * <p>Not thread-safe. An instance performs one comparison.
  */
 public final class BucketComparison {
     /**
-     * A server waits for the result before it starts. So each side is read only this far, unless the rest could still
-     * turn a harmless fork into one that lacks a protection.
+     * How many bytes of differing blocks are read on each side, because a starting server waits for the result. Reading
+     * continues beyond this limit only while it could change the decision, for example by finding an erasure, legal
+     * hold or revocation that the database lacks.
      */
     private static final long COUNTED_BYTES = 256L << 20;
 
@@ -52,26 +53,30 @@ public final class BucketComparison {
     private long backupWrites;
     private long backupBytes;
 
-    /** How far one ledger is compared. */
+    /** The progress of the comparison in one shard. */
     private static final class Position {
         final ComparedLedger ledger;
 
-        /** The number of the backup's blocks that were read, and of those that the ledger has too. */
+        /** The height of the backup's next block to compare. */
         long read;
 
+        /** The number of blocks that the backup and the ledger are known to share. */
         long common;
 
-        /** The ledger's frames from {@link #common} on. */
+        /** The ledger's frames from the height {@link #common} on, as far as they have been fetched. */
         Iterator<byte[]> frames = Collections.emptyIterator();
 
-        /** The common entries that the ledger's own blocks erase. Null until the backup has an erasure. */
+        /**
+         * The sequences of the shared entries that the ledger has erased since the divergence. Computed when the
+         * backup's first erasure is met, and null until then.
+         */
         private @Nullable SequenceSet erased;
 
         Position(ComparedLedger ledger) {
             this.ledger = ledger;
         }
 
-        /** Takes the backup's next block, and returns whether the ledger has it too. */
+        /** Advances over the backup's next block, and returns whether the ledger has the same block. */
         boolean advance(LedgerBlock block) throws IOException {
             if (read == common && common < ledger.blocks()) {
                 if (!frames.hasNext()) {
@@ -82,7 +87,10 @@ public final class BucketComparison {
             return ++read == common;
         }
 
-        /** Whether the ledger has erased the same value after they parted, as both sides do under a retention rule. */
+        /**
+         * Returns whether the ledger has also erased this value since the divergence, as both sides do under a
+         * retention policy.
+         */
         boolean hasErased(long sequence) throws IOException {
             if (erased == null) {
                 erased = readErasures();
@@ -99,7 +107,7 @@ public final class BucketComparison {
                     commonEntries = Math.min(commonEntries, block.header().firstSequence());
                     for (int i = 0; i < block.entryCount(); i++) {
                         EntryLeaf leaf = block.leaf(i);
-                        // A later sequence names another entry on each side.
+                        // A sequence after the divergence denotes a different entry on each side.
                         if (leaf.isOf(SystemTables.ERASURES) && erasedBy(leaf) < commonEntries) {
                             found.add(erasedBy(leaf));
                         }
@@ -111,14 +119,21 @@ public final class BucketComparison {
         }
     }
 
-    /** @param principals those of the database, against which a change in the backup counts as a revocation */
+    /**
+     * Prepares a comparison.
+     *
+     * @param principals the database's principals, which determine whether a change in the backup is a revocation
+     */
     public BucketComparison(BucketObjects objects, List<ComparedLedger> ledgers, List<Principal> principals) {
         this.objects = objects;
         this.positions = ledgers.stream().map(Position::new).toList();
         this.principals = principals.stream().collect(Collectors.toMap(Principal::id, each -> each));
     }
 
-    /** A failure is part of the result, because the caller knows already that the two differ. */
+    /**
+     * Runs the comparison. An I/O failure is reported in the result instead of being thrown, because the caller already
+     * knows that the two sides differ.
+     */
     public BackupDifference run() {
         try {
             boolean whole = readBackup();
@@ -129,7 +144,10 @@ public final class BucketComparison {
         }
     }
 
-    /** Returns whether it has read up to the newest restore point. */
+    /**
+     * Reads the backup's blocks after the newest restore point that both sides share. Returns whether it has read up to
+     * the backup's newest restore point.
+     */
     private boolean readBackup() throws IOException {
         new BucketMark(objects).requireKey();
         PackCatalog catalog = new PackCatalog(objects);
@@ -177,7 +195,10 @@ public final class BucketComparison {
         }
     }
 
-    /** Whether the rest of the backup could only add to its number of writes. */
+    /**
+     * Returns whether reading more of the backup could only increase its write count, and change nothing else that
+     * matters in the result.
+     */
     private boolean isDecided(Point newest) {
         boolean onlyBehind = true;
         for (Position each : positions) {
@@ -198,7 +219,8 @@ public final class BucketComparison {
                     throw new CorruptionException(
                             objects.url(), 0, 0, "expected block " + each.read + ", found block " + height);
                 }
-                // A pack begins before the shared point, and a block may come twice.
+                // Skip blocks that are already compared: a pack file may begin before the shared restore point, and the
+                // scanner may repeat a block.
                 if (height == each.read && !each.advance(block)) {
                     backupWrites += ClientWrites.countIn(block);
                     backupBytes += block.frameLength();
@@ -226,7 +248,11 @@ public final class BucketComparison {
         }
     }
 
-    /** A new principal, token or key takes nothing away, and neither does a wider permission. */
+    /**
+     * Returns whether an entry of the backup revokes something: it retires a signing key, reports a key compromise,
+     * changes a known principal's password, revokes a token, or disables or restricts a known principal. New
+     * principals, tokens and keys, and wider permissions, are not revocations.
+     */
     private boolean revokes(EntryLeaf leaf, LedgerBlock block, int index) throws IOException {
         if (leaf.isOf(SystemTables.KEYS)) {
             return !KeysTable.parse(block.value(index).value()).active();

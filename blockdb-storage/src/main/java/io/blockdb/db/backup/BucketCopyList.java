@@ -6,21 +6,21 @@ import java.time.Duration;
 import java.time.InstantSource;
 
 /**
- * Keeps the list of the backup copies in the continuous backup, so that it survives the loss of all members.
+ * Stores the list of snapshot backups in the continuous backup, so that the list survives the loss of all members.
  *
- * <p>Threading: one thread at a time.
+ * <p>Not thread-safe.
  */
 public final class BucketCopyList {
-    /** A note that is lost or damaged is written again after this time. */
-    private static final Duration CHECK_PAUSE = Duration.ofMinutes(10);
+    /** How often the stored list is read again, so that it is rewritten if it is missing or corrupt. */
+    private static final Duration CHECK_INTERVAL = Duration.ofMinutes(10);
 
     private final BucketObjects objects;
-    private final Countdown pause;
+    private final Countdown untilCheck;
     private CopyList stored = CopyList.EMPTY;
 
     public BucketCopyList(BucketObjects objects, InstantSource clock) {
         this.objects = objects;
-        this.pause = new Countdown(clock);
+        this.untilCheck = new Countdown(clock);
     }
 
     static CopyList read(BucketObjects objects) throws IOException {
@@ -28,14 +28,17 @@ public final class BucketCopyList {
                 BucketNote.COPIES, BucketNote.read(objects, BucketNote.COPIES).text());
     }
 
-    /** As {@code ContinuousBackup.mergeCopies}. */
+    /**
+     * Merges snapshot backups into the stored list, and returns the merged list. Sends no request if {@code known}
+     * equals the list that was stored recently.
+     */
     public CopyList merge(CopyList known) throws IOException {
-        if (pause.hasEnded() || !known.equals(stored)) {
+        if (untilCheck.hasEnded() || !known.equals(stored)) {
             BucketNote note = BucketNote.read(objects, BucketNote.COPIES);
             CopyList all = CopyList.parse(BucketNote.COPIES, note.text()).merge(known);
             note.update(objects, all.text());
             stored = all;
-            pause.start(CHECK_PAUSE);
+            untilCheck.start(CHECK_INTERVAL);
         }
         return stored;
     }

@@ -6,14 +6,17 @@ import io.blockdb.proof.Checkpoint;
 import java.io.IOException;
 import java.util.List;
 
-/** Finds where a restore of a continuous backup would end. It writes nothing, and waits for no other writer. */
+/**
+ * Reads where each ledger ends at the newest restore point of a continuous backup. Writes nothing, and needs no lease.
+ */
 public final class BucketEndReader {
     private BucketEndReader() {}
 
     public static BackupEnd read(BucketObjects objects) throws IOException {
         new BucketMark(objects).requireKey();
         Point loose = objects.intactPointBelow(Long.MAX_VALUE);
-        // Listing the packs of a large backup takes long, and only a damaged one needs it.
+        // Listing the pack files of a large backup is slow, and is needed only if no intact restore point exists
+        // outside them.
         Point newest = loose != null ? loose : new PackCatalog(objects).newestPoint(any -> true);
         return new BackupEnd(
                 objects.url(),

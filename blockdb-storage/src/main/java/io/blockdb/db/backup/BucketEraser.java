@@ -22,71 +22,88 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Removes erased values from the bucket, one object at a time: first from the packs, and then from the steps. It
- * deletes an object that it cannot read, because the value may be in it. A repair then writes the other values again. A
- * pack in an archive class waits until it can be read, and the other objects do not wait for it.
+ * Removes erased values from the continuous backup, by rewriting one values object at a time: first those of pack
+ * files, then those of steps. An unreadable values object is deleted, because it may contain the value, and a repair
+ * then uploads its other values again. A pack file in an archive storage class is postponed until it is readable,
+ * without delaying the other objects.
  *
- * <p>Threading: the thread that writes the packs, so that no pack is written between reading and erasing a value.
+ * <p>Confined to the maintenance thread. That thread also writes the pack files, so a pack file built before an erasure
+ * is never uploaded after it.
  */
 final class BucketEraser {
-    /** A sweep erases all the time. Its erasures are collected, so that a pack's values are not rewritten for each. */
-    private static final Duration COLLECTING = Duration.ofMinutes(1);
+    /**
+     * How long erasures are batched after a pack file's values were rewritten, unless a caller is waiting. A retention
+     * sweep erases continuously, and would otherwise cause one rewrite per value. Also the retry interval for archived
+     * pack files.
+     */
+    private static final Duration BATCHING_DELAY = Duration.ofMinutes(1);
 
     private final BucketObjects objects;
     private final BucketWriter writer;
     private final PackStore packs;
-    private final Countdown collecting;
-    private final Countdown archivePause;
+    private final Countdown batchingDelay;
+    private final Countdown untilArchiveRetry;
 
-    /** The packs that may still have values of earlier batches, with the bucket's refusal to read them. */
+    /**
+     * The archived pack files that may still contain values of earlier erasure batches, each with the error message of
+     * the rejected read.
+     */
     private final Map<PackRange, String> archived = new ConcurrentHashMap<>();
 
-    private final Set<PackRange> done = new HashSet<>();
+    private final Set<PackRange> processedPacks = new HashSet<>();
     private BucketWriter.@Nullable ErasureBatch batch;
 
     BucketEraser(BucketObjects objects, BucketWriter writer, PackStore packs, InstantSource clock) {
         this.objects = objects;
         this.writer = writer;
         this.packs = packs;
-        this.collecting = new Countdown(clock);
-        this.archivePause = new Countdown(clock);
+        this.batchingDelay = new Countdown(clock);
+        this.untilArchiveRetry = new Countdown(clock);
     }
 
-    /** One refusal to read an archived pack, or null. Any thread may ask. */
+    /**
+     * Returns the error message for one archived pack file that may still contain an erased value, or null if there is
+     * none. Any thread may call this.
+     */
     @Nullable
     String archived() {
         return archived.values().stream().findFirst().orElse(null);
     }
 
-    /** As {@code BucketMaintenance.erase}. */
+    /**
+     * Processes one object of the current erasure batch, or completes the batch. Returns whether there may be more to
+     * do.
+     *
+     * @param hurry whether a caller is waiting, so that erasures are not batched further
+     */
     boolean eraseSome(boolean hurry) throws IOException {
-        if (batch == null && !hurry && !collecting.hasEnded()) {
+        if (batch == null && !hurry && !batchingDelay.hasEnded()) {
             return false;
         }
-        boolean retry = archived.isEmpty() || archivePause.hasEnded();
+        boolean retry = archived.isEmpty() || untilArchiveRetry.hasEnded();
         BucketWriter.ErasureBatch next = writer.erasureBatch(retry);
         if (next == null) {
             return false;
         }
         if (!next.equals(batch)) {
             batch = next;
-            done.clear();
+            processedPacks.clear();
             if (retry) {
-                archivePause.start(COLLECTING);
+                untilArchiveRetry.start(BATCHING_DELAY);
             } else {
-                done.addAll(archived.keySet());
+                processedPacks.addAll(archived.keySet());
             }
         }
         for (PackRange range : affected(next.shards())) {
-            if (!done.contains(range)) {
+            if (!processedPacks.contains(range)) {
                 try {
                     eraseInPack(range, next.shards());
                     archived.remove(range);
-                } catch (Bucket.RefusedException refused) {
-                    refused.rethrowUnlessArchived();
-                    archived.put(range, String.valueOf(refused.getMessage()));
+                } catch (Bucket.RefusedException rejection) {
+                    rejection.rethrowUnlessArchived();
+                    archived.put(range, String.valueOf(rejection.getMessage()));
                 }
-                done.add(range);
+                processedPacks.add(range);
                 return true;
             }
         }
@@ -97,7 +114,8 @@ final class BucketEraser {
             }
         }
         if (writer.damage() != null) {
-            return false; // The values of steps may overlap until the repair has deleted them.
+            return false; // The batch stays open until the repair is done, because until then a value may be in more
+            // than one step.
         }
         writer.finish(next, archived.isEmpty());
         batch = null;
@@ -127,14 +145,15 @@ final class BucketEraser {
         PackValues values;
         try {
             values = packs.catalog().values(range);
-            // The batches that it has missed are forgotten, so it is compared with the ledgers.
+            // The erasure batches that this pack file missed while it was archived are not remembered, so compare its
+            // values with the ledgers.
             if (archived.containsKey(range) && !packs.checkValues(range, values)) {
                 throw new CorruptionException(range.values(), 0, 0, "it does not have the values of its pack");
             }
-        } catch (CorruptionException damage) {
-            packs.reportDamage(range.values(), damage);
+        } catch (CorruptionException corruption) {
+            packs.reportDamage(range.values(), corruption);
             deleteUpTo(packs.catalog().name(range.values()));
-            packs.list(); // Another writer may have merged it.
+            packs.list(); // Another writer may have merged this pack file into a larger one.
             return;
         }
         boolean changed = false;
@@ -143,13 +162,16 @@ final class BucketEraser {
         }
         if (changed) {
             packs.replaceValues(range, values);
-            collecting.start(COLLECTING);
+            batchingDelay.start(BATCHING_DELAY);
         } else {
             objects.deleteOlder(range.values());
         }
     }
 
-    /** Rewrites the next object that may have the first of some values, and takes its values from the set. */
+    /**
+     * Removes erased values from the step's values object that covers the lowest sequence in {@code erased}, and then
+     * removes all sequences that this object covers from the set.
+     */
     private void eraseInStep(int shard, SequenceSet erased) throws IOException {
         long first = erased.next(0);
         List<String> next =
@@ -180,7 +202,10 @@ final class BucketEraser {
         erased.removeBelow(BucketObjects.number(name));
     }
 
-    /** No step has the values below a sequence. That is damage unless they are in packs. */
+    /**
+     * Handles the erased sequences below {@code end}, which no step's values object covers. Reports corruption unless
+     * pack files cover them.
+     */
     private void requirePacked(int shard, SequenceSet erased, long end) throws IOException {
         Boundary packed = packs.end();
         long lost = packed == null ? SequenceSet.NONE : erased.next(packed.entries(shard));
@@ -196,7 +221,10 @@ final class BucketEraser {
         return new IOException(objects.url() + " lists no version of " + name + ", so old ones cannot be deleted");
     }
 
-    /** Spares a higher generation, which another writer may just have written. */
+    /**
+     * Deletes all versions of an object and of its lower generations. Keeps higher generations, which another writer
+     * may just have written.
+     */
     private void deleteUpTo(String name) throws IOException {
         List<Version> versions = objects.versions(BucketObjects.stem(name)).stream()
                 .filter(version -> version.name().compareTo(name) <= 0)

@@ -11,17 +11,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Matches the erasures in the backup of one ledger with the values that it lacks.
+ * Matches the erasure entries in one ledger's backup with the values that the backup lacks.
  *
- * @param unexplained sequences of missing values that no entry has erased so far
- * @param kept sequences of erased values that were not missing
+ * @param unexplained the sequences of missing values for which no erasure entry has been seen yet
+ * @param kept the sequences of erased values that the backup may still contain
  */
 public record BucketErasures(SequenceSet unexplained, SequenceSet kept) {
     public BucketErasures() {
         this(new SequenceSet(), new SequenceSet());
     }
 
-    /** The sequence of the value that an entry erases, or -1. */
+    /** Returns the sequence of the entry whose value {@code leaf} erases, or -1 if it is not an erasure entry. */
     public static long erasedBy(EntryLeaf leaf) {
         return leaf.isOf(SystemTables.ERASURES) && leaf.keyLength() == Long.BYTES
                 ? ByteBuffer.wrap(leaf.key()).getLong()
@@ -29,10 +29,10 @@ public record BucketErasures(SequenceSet unexplained, SequenceSet kept) {
     }
 
     /**
-     * Takes the next blocks.
+     * Processes the ledger's next blocks.
      *
-     * @param values those that the backup has of them; null to count none as missing
-     * @return the number of erasures in the blocks
+     * @param values the erasable values that the backup has for these blocks; null to treat all as present
+     * @return the number of erasure entries in the blocks
      */
     public long add(List<LedgerBlock> blocks, @Nullable Values values) throws IOException {
         long erasures = 0;

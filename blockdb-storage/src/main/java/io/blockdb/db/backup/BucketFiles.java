@@ -18,18 +18,18 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Reads all that a continuous backup has beside its ledgers: time stamps, notes and its mark. A check and a restore
- * both come here, so they cannot differ.
+ * Reads and checks everything in a continuous backup other than its ledgers: the RFC 3161 timestamps, the notes and the
+ * marker object. Verification and restore both use this class, so they report the same corruption.
  *
- * <p>Threading: one thread.
+ * <p>Not thread-safe.
  */
 public final class BucketFiles {
     private final BucketObjects objects;
     private final List<RestoreReport> ledgers;
     private final Sink sink;
-    private final List<CorruptionException> damage = new ArrayList<>();
+    private final List<CorruptionException> corruptions = new ArrayList<>();
 
-    /** Takes a file of the data directory, perhaps twice. */
+    /** Receives a file for the restored data directory. The same file may be delivered more than once. */
     public interface Sink {
         void put(String name, byte[] content) throws IOException;
     }
@@ -40,16 +40,20 @@ public final class BucketFiles {
         this.sink = sink;
     }
 
-    /** Hands over the intact files that belong to some ledgers, and returns what is missing or damaged. */
+    /**
+     * Passes the intact files that belong to the given ledgers to the sink, and returns an exception for each missing
+     * or corrupt object.
+     */
     public static List<CorruptionException> read(BucketObjects objects, List<RestoreReport> ledgers, Sink sink)
             throws IOException {
         while (true) {
             BucketFiles files = new BucketFiles(objects, ledgers, sink);
             BucketNote note = files.note(BucketNote.INVENTORY);
             files.readAll(Inventory.parse(note.text()));
-            // A server may have bundled and deleted stamps meanwhile.
-            if (files.damage.isEmpty() || note.equals(BucketNote.read(objects, BucketNote.INVENTORY))) {
-                return files.damage;
+            // If the inventory has changed, try again: a running server may have bundled timestamps and deleted their
+            // objects.
+            if (files.corruptions.isEmpty() || note.equals(BucketNote.read(objects, BucketNote.INVENTORY))) {
+                return files.corruptions;
             }
         }
     }
@@ -58,14 +62,14 @@ public final class BucketFiles {
         BucketNote note = BucketNote.read(objects, prefix);
         String damaged = note.damaged();
         if (damaged != null) {
-            damage.add(new CorruptionException(damaged, 0, 0, "the note is damaged"));
+            corruptions.add(new CorruptionException(damaged, 0, 0, "the note is damaged"));
         }
         return note;
     }
 
-    private void readAll(Inventory listed) throws IOException {
+    private void readAll(Inventory inventory) throws IOException {
         if (!new BucketMark(objects).isRightOrMissing()) {
-            damage.add(new CorruptionException(BucketMark.NAME, 0, 0, "the mark is damaged"));
+            corruptions.add(new CorruptionException(BucketMark.NAME, 0, 0, "the mark is damaged"));
         }
         sink.put(
                 DataDirectory.BACKUP_WRITER,
@@ -76,8 +80,8 @@ public final class BucketFiles {
         BucketNote members = note(BucketNote.MEMBERS);
         if (!members.text().isEmpty()) {
             sink.put(MemberList.FILE_NAME, members.text().getBytes(UTF_8));
-        } else if (members.number() < 0 && listed.has(BucketNote.MEMBERS)) {
-            damage.add(BucketObjects.missing(BucketNote.MEMBERS));
+        } else if (members.number() < 0 && inventory.has(BucketNote.MEMBERS)) {
+            corruptions.add(BucketObjects.missing(BucketNote.MEMBERS));
         }
         BucketNote former = note(BucketNote.FORMER_BACKUPS);
         if (!former.text().isEmpty()) {
@@ -90,18 +94,19 @@ public final class BucketFiles {
         Set<String> found = new HashSet<>();
         for (String prefix : List.of(BucketStamps.BUNDLES, Inventory.ANCHORS)) {
             SortedSet<String> names = new TreeSet<>(objects.names(prefix, "", Integer.MAX_VALUE));
-            names.addAll(listed.below(prefix));
+            names.addAll(inventory.below(prefix));
             for (String name : names) {
                 try {
                     for (Map.Entry<String, byte[]> stamp :
-                            stampsIn(name, listed, found).entrySet()) {
+                            stampsIn(name, inventory, found).entrySet()) {
                         if (isWanted(stamp.getKey()) && found.add(stamp.getKey())) {
                             sink.put(stamp.getKey(), stamp.getValue());
                         }
                     }
                 } catch (CorruptionException e) {
-                    damage.add(e.toldAs(e.reason() + ". A server that has the stamps uploads them again. If this one"
-                            + " stays, delete " + BucketNote.INVENTORY + " to accept the loss"));
+                    corruptions.add(
+                            e.toldAs(e.reason() + ". A server that has the stamps uploads them again. If this one"
+                                    + " stays, delete " + BucketNote.INVENTORY + " to accept the loss"));
                 }
             }
         }
@@ -111,8 +116,11 @@ public final class BucketFiles {
         return ledgers.stream().anyMatch(ledger -> TimeStampCopier.isOf(stamp, ledger.ledgerId(), ledger.blocks()));
     }
 
-    /** An object that the inventory leaves out is new, or is damaged and was replaced. */
-    private Map<String, byte[]> stampsIn(String name, Inventory listed, Set<String> found) throws IOException {
+    /**
+     * Returns the timestamps in one object, by name. Corruption is ignored in an object that a non-empty inventory
+     * omits, because such an object is either new or already replaced.
+     */
+    private Map<String, byte[]> stampsIn(String name, Inventory inventory, Set<String> found) throws IOException {
         boolean bundle = name.startsWith(BucketStamps.BUNDLES);
         if (!bundle && (found.contains(name) || !isWanted(name))) {
             return Map.of();
@@ -120,12 +128,12 @@ public final class BucketFiles {
         BucketObjects.Parser<Map<String, byte[]>> parser = bundle
                 ? BucketStamps::parseBundle
                 : (same, stamp) -> {
-                    if (!listed.accepts(name, stamp)) {
+                    if (!inventory.accepts(name, stamp)) {
                         throw TimeStampCopier.damaged(name);
                     }
                     return Map.of(name, stamp);
                 };
-        if (listed.has(name) || listed.items().isEmpty()) {
+        if (inventory.has(name) || inventory.items().isEmpty()) {
             return objects.load(name, BucketFormat.LENGTH_MAX, parser);
         }
         Map<String, byte[]> intact =

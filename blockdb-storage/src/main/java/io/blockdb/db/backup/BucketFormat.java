@@ -22,12 +22,21 @@ import java.util.stream.IntStream;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/** The bytes of the objects of a continuous backup. docs/internals/formats.md describes them. */
+/**
+ * Encodes and decodes the objects of a continuous backup: steps, their erasable values, and restore points.
+ * docs/internals/formats.md specifies the format.
+ */
 public final class BucketFormat {
-    /** An object ends with the first block that fills it, and a block has at most 64 MiB. */
+    /**
+     * The maximum size of an object in bytes. An object ends with the block that reaches its target size, and a block
+     * has at most 64 MiB.
+     */
     public static final int LENGTH_MAX = 96 << 20;
 
-    /** The version of packs, and of the points of a backup that may have packs. Releases without packs refuse it. */
+    /**
+     * The format version of pack files, and of the restore points of a backup that may contain pack files. Releases
+     * without pack files reject this version.
+     */
     static final int PACKED = 2;
 
     static final int PLAIN = 1;
@@ -39,7 +48,14 @@ public final class BucketFormat {
 
     private BucketFormat() {}
 
-    /** The end of some blocks of a ledger. */
+    /**
+     * The end of a prefix of a ledger.
+     *
+     * @param blocks the number of blocks in the prefix
+     * @param entries the number of entries in the prefix
+     * @param lastHash the hash of the last block
+     * @param time the timestamp of the last block, in microseconds since the epoch
+     */
     public record End(long blocks, long entries, Hash lastHash, long time) {
         public static final End NONE = new End(0, 0, Hash.ZERO, 0);
 
@@ -56,12 +72,15 @@ public final class BucketFormat {
             return ends.stream().mapToLong(End::blocks).sum();
         }
 
-        /** The time of the newest block. */
+        /** Returns the timestamp of the newest block of any shard, in microseconds since the epoch. */
         public static long time(List<End> ends) {
             return ends.stream().mapToLong(End::time).max().orElse(0);
         }
 
-        /** Whether no ledger ends later in the first list than in the second. */
+        /**
+         * Returns whether both lists have the same shards, and no shard has more blocks in {@code ends} than in
+         * {@code limits}.
+         */
         public static boolean isWithin(List<End> ends, List<End> limits) {
             return ends.size() == limits.size()
                     && IntStream.range(0, ends.size()).allMatch(i -> ends.get(i).blocks <= limits.get(i).blocks);
@@ -76,12 +95,16 @@ public final class BucketFormat {
     }
 
     /**
-     * The next blocks of each shard, without their erasable values.
+     * A backup step, which is one incremental upload: the next blocks of each shard, without their erasable values. The
+     * chunks of a pack file have the same form.
      *
-     * @param bytes about how much memory it takes
+     * @param bytes the step's approximate size in memory
      */
     record Step(long number, List<List<LedgerBlock>> shards, int bytes) {
-        /** Where the ledgers end after it, or null if its blocks do not follow these ends. */
+        /**
+         * Returns where each ledger ends after this step, or null if the step's blocks do not continue the ledgers that
+         * end at {@code before}.
+         */
         @Nullable
         List<End> endsAfter(List<End> before) {
             if (before.size() != shards.size()) {
@@ -103,7 +126,10 @@ public final class BucketFormat {
             return shards.get(shard).stream().anyMatch(LedgerBlock::hasSaltedValues);
         }
 
-        /** The end of its blocks of a shard, or {@link End#NONE} if it has none. */
+        /**
+         * Returns the end of the step's last block in a shard, or {@link End#NONE} if the step has no block of that
+         * shard.
+         */
         End end(int shard) {
             List<LedgerBlock> blocks = shards.get(shard);
             return blocks.isEmpty() ? End.NONE : End.after(blocks.get(blocks.size() - 1));
@@ -111,9 +137,10 @@ public final class BucketFormat {
     }
 
     /**
-     * The erasable values that a step or a pack has of one shard, by sequence.
+     * The erasable values of one shard in a step or a pack file.
      *
-     * @param first the sequence of the first entry of these blocks
+     * @param first the sequence of the shard's first entry in that step or pack file
+     * @param present the values that are not erased, by sequence
      */
     public record Values(long first, SortedMap<Long, StoredValue> present) {
         public Values(long first) {
@@ -128,16 +155,18 @@ public final class BucketFormat {
     }
 
     /**
-     * A closed cut that can be restored: the first steps have an erasure for each value that they lack.
+     * A restore point: a consistent cross-shard snapshot whose steps contain an erasure entry for each value that they
+     * lack.
      *
-     * @param erasedSteps the erasures in this many steps have reached the bucket
+     * @param steps the number of steps that the point covers
+     * @param erasedSteps the number of leading steps whose erasures have been carried out in the backup
      */
     public record Point(int version, long number, long steps, long erasedSteps, List<Shard> shards) {
         public List<End> ends() {
             return shards.stream().map(Shard::end).toList();
         }
 
-        /** The time of its newest block. */
+        /** Returns the timestamp of the restore point's newest block, in microseconds since the epoch. */
         long time() {
             return End.time(ends());
         }
@@ -148,10 +177,12 @@ public final class BucketFormat {
     }
 
     /**
-     * One ledger in a point.
+     * The state of one ledger at a restore point.
      *
-     * @param erasedBelow how many of its entries the point's {@code erasedSteps} have
-     * @param checkpoint of exactly its blocks; or that of the point before, if none could be signed
+     * @param erasedBelow the ledger's entry count after the point's {@code erasedSteps}: erasure entries with a lower
+     *     sequence have been carried out in the backup
+     * @param checkpoint covers exactly the blocks up to {@code end}; if none could be signed, the previous point's
+     *     checkpoint, or null
      */
     public record Shard(End end, long erasedBelow, @Nullable Checkpoint checkpoint) {
         boolean isSigned() {
@@ -290,7 +321,7 @@ public final class BucketFormat {
                 : head;
     }
 
-    /** Takes the version of an object that is not encrypted. */
+    /** Throws unless this release can read a plaintext object with the given format version. */
     static void checkVersion(String name, int version) throws UnsupportedFormatException {
         if (version != PLAIN && version != PACKED) {
             throw new UnsupportedFormatException(name + " has format " + version + " of a newer version of BlockDB");

@@ -28,10 +28,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks one ledger of a continuous backup while its blocks pass: the chain, the roots of the entries, and the digests
- * of all values. Uses constant memory, apart from keys and a bit for each value that awaits its erasure.
+ * Verifies one ledger of a continuous backup as its blocks stream past: the hash chain, each block's Merkle root, and
+ * the digests of all values. Uses constant memory, apart from the public keys and a bit for each missing value whose
+ * erasure entry has not been seen yet.
  *
- * <p>Threading: one thread.
+ * <p>Not thread-safe.
  */
 public final class BucketLedgerVerifier {
     private final MerkleTree tree = new MerkleTree();
@@ -40,35 +41,42 @@ public final class BucketLedgerVerifier {
     private final BucketErasures erasures = new BucketErasures();
     private End end = End.NONE;
     private @Nullable LedgerId id;
-    private long erased;
+    private long erasureCount;
     private @Nullable Checkpoint checkpoint;
     private @Nullable Hash signedRoot;
 
     /**
-     * @param trusted a verifier for each ledger, or none
-     * @param proved as in {@link SignatureAudit}
+     * Creates a verifier that expects block 0.
+     *
+     * @param trusted a verifier for each ledger; or empty, to trust the keys recorded in the ledger
+     * @param acceptedCheckpoints the checkpoints that {@link SignatureAudit} has accepted, shared with an earlier pass
+     *     over the backup
      */
-    BucketLedgerVerifier(List<CheckpointVerifier> trusted, Set<Checkpoint> proved) {
+    BucketLedgerVerifier(List<CheckpointVerifier> trusted, Set<Checkpoint> acceptedCheckpoints) {
         this.trusted = trusted;
-        this.signatures = new SignatureAudit(trusted, proved);
+        this.signatures = new SignatureAudit(trusted, acceptedCheckpoints);
     }
 
-    /** Names the checkpoint that {@link #prove} checks, before its last block has passed. */
+    /**
+     * Sets the checkpoint that {@link #prove} will check. Call it before adding any block after those that the
+     * checkpoint covers.
+     */
     void expect(@Nullable Checkpoint newest) {
         checkpoint = newest;
-        noteRoot();
+        captureSignedRoot();
     }
 
-    private void noteRoot() {
+    private void captureSignedRoot() {
         if (checkpoint != null && checkpoint.treeSize() == tree.size()) {
             signedRoot = tree.root();
         }
     }
 
     /**
-     * Takes the next block, or throws and changes nothing.
+     * Verifies and appends the next block. If that fails, the verifier's state is unchanged.
      *
-     * @param salvage whether a wrong erasable value is removed from the values, and so counts as missing
+     * @param salvage whether an erasable value with a wrong digest is removed from {@code values} and counted as
+     *     missing, instead of causing an exception
      */
     void add(LedgerBlock block, Values values, boolean salvage) throws IOException {
         if (!end.isFollowedBy(block.header())
@@ -97,8 +105,8 @@ public final class BucketLedgerVerifier {
         end = End.after(block);
         tree.append(block.hash());
         signatures.grown(tree);
-        noteRoot();
-        erased += erasures.add(List.of(block), values);
+        captureSignedRoot();
+        erasureCount += erasures.add(List.of(block), values);
     }
 
     public static StoredValue valueOf(LedgerBlock block, int index, Values values) throws CorruptionException {
@@ -115,7 +123,7 @@ public final class BucketLedgerVerifier {
         return erasures;
     }
 
-    /** Whether a restore point describes the blocks so far. Checks no signature. */
+    /** Returns whether a restore point matches exactly the blocks added so far. Checks no signature. */
     boolean isAt(BucketFormat.Shard point) {
         Checkpoint signed = point.checkpoint();
         return point.end().equals(end)
@@ -124,7 +132,10 @@ public final class BucketLedgerVerifier {
                         || (signed.treeSize() == tree.size() && signed.root().equals(tree.root())));
     }
 
-    /** Whether a restore may perhaps end at a point that {@link #isAt} has confirmed. Later blocks may decide that. */
+    /**
+     * Returns whether the signatures of a restore point that {@link #isAt} has confirmed may be acceptable. For a
+     * retired key, {@link #accepts} decides after the later blocks have been added.
+     */
     boolean mayAccept(BucketFormat.Shard point) {
         Checkpoint signed = point.checkpoint();
         if (trusted.isEmpty()) {
@@ -134,14 +145,20 @@ public final class BucketLedgerVerifier {
         return signed != null && verifier != null && point.isSigned() && SignatureAudit.mayAccept(signed, verifier);
     }
 
-    /** The end of a retired key that decides about such a point, if there is one. */
+    /**
+     * Returns the end of the retired signing key with which a restore point's checkpoint must be consistent, or empty
+     * if no such end applies.
+     */
     Optional<KeyEnd> endFor(BucketFormat.Shard point) {
         Checkpoint signed = point.checkpoint();
         CheckpointVerifier verifier = verifier();
         return Optional.ofNullable(signed == null || verifier == null ? null : SignatureAudit.endFor(signed, verifier));
     }
 
-    /** The decision after {@link #mayAccept}, once all blocks have passed. */
+    /**
+     * Returns whether the trusted keys accept a restore point that has passed {@link #mayAccept}. Call it after all
+     * blocks have been added.
+     */
     boolean accepts(BucketFormat.Shard point) {
         Checkpoint signed = point.checkpoint();
         CheckpointVerifier verifier = verifier();
@@ -155,7 +172,10 @@ public final class BucketLedgerVerifier {
         }
     }
 
-    /** As {@link SignatureAudit#rotation}, if the trusted keys do not prove a point. */
+    /**
+     * Returns advice for the operator if the trusted keys reject a restore point that another key of the ledger has
+     * signed, as after a key rotation. Otherwise returns an empty string.
+     */
     String rotation(BucketFormat.Shard point) {
         Checkpoint signed = point.checkpoint();
         CheckpointVerifier verifier = verifier();
@@ -172,11 +192,11 @@ public final class BucketLedgerVerifier {
     }
 
     /**
-     * Checks the expected checkpoint.
+     * Checks the root and the signatures of the checkpoint set by {@link #expect}, and returns a report on the ledger.
      *
-     * @param url names the backup
-     * @param whole whether an erasure must explain each missing value
-     * @throws BackupRefusedException if the backup is intact, but the trusted keys do not prove it
+     * @param url the backup's URL, for messages
+     * @param whole whether each missing value must have an erasure entry
+     * @throws BackupRefusedException if the backup is intact, but the trusted keys do not accept its checkpoint
      */
     RestoreReport prove(String url, boolean whole) throws IOException {
         LedgerId ledger = Objects.requireNonNull(id);
@@ -206,7 +226,7 @@ public final class BucketLedgerVerifier {
                 ledger,
                 end.blocks(),
                 end.entries(),
-                erased,
+                erasureCount,
                 signed == null ? 0 : signed.treeSize(),
                 verifier != null,
                 signatures.keys(),

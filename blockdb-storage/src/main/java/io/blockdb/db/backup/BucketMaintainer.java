@@ -20,18 +20,30 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Decides which work on a continuous backup is due, and hands it to the class that does it. */
+/**
+ * Schedules the maintenance of a continuous backup: erasure, lock renewal, repair, packing, scrubbing and garbage
+ * collection. It decides what is due, and delegates each task to its own class.
+ */
 public final class BucketMaintainer extends BucketMaintenance {
     private static final Logger LOG = LoggerFactory.getLogger(BucketMaintainer.class);
 
-    /** A server keeps one time stamp an hour, so it is enough to look for new files this often. */
-    private static final Duration FILES_PAUSE = Duration.ofMinutes(1);
+    /**
+     * How often the data directory is checked for new files to upload. A server keeps only one timestamp an hour. Also
+     * how often the other members' releases are checked.
+     */
+    private static final Duration FILES_INTERVAL = Duration.ofMinutes(1);
 
-    /** A test that fails may leave an object behind. */
-    private static final Duration TEST_PAUSE = Duration.ofHours(1);
+    /**
+     * The delay before a failed self-test of the bucket is repeated. It is long because each failed test may leave an
+     * object behind.
+     */
+    private static final Duration SELF_TEST_RETRY = Duration.ofHours(1);
 
-    /** For this long after a crash or a failed write, the bucket is searched for requests that have arrived late. */
-    private static final Duration LATE_WRITES = Duration.ofMinutes(10);
+    /**
+     * How long after a crash or a failed write the bucket is searched for objects created by requests that arrived
+     * late.
+     */
+    private static final Duration LATE_WRITE_WINDOW = Duration.ofMinutes(10);
 
     private final BucketObjects objects;
     private final BucketWriter writer;
@@ -45,20 +57,20 @@ public final class BucketMaintainer extends BucketMaintenance {
     private final LockWatch watch;
     private final LockRenewer locks;
     private final InstantSource clock;
-    private final Countdown filesPause;
-    private final Countdown testPause;
-    private final Countdown membersPause;
-    private final Countdown lateWrites;
+    private final Countdown untilFileCopy;
+    private final Countdown untilSelfTest;
+    private final Countdown untilMemberCheck;
+    private final Countdown lateWriteWindow;
 
-    private volatile @Nullable String unfit;
-    private volatile @Nullable String missingRight;
+    private volatile @Nullable String selfTestFailure;
+    private volatile @Nullable String missingPermission;
     private volatile @Nullable String olderMember;
 
-    /** By the prefix of a note: the content of the file that the bucket is known to have there. */
+    /** Maps a note's prefix to the file content that the bucket is known to have under it. */
     private final Map<String, String> copiedFiles = new ConcurrentHashMap<>();
 
     private long writerRestarts;
-    private boolean valuesReplaced;
+    private boolean valueCleanupDue;
     private boolean stampsDue;
 
     public BucketMaintainer(
@@ -75,10 +87,10 @@ public final class BucketMaintainer extends BucketMaintenance {
         this.watch = new LockWatch(objects, packs, stamps, policy);
         this.locks = new LockRenewer(objects, writer, packs, stamps, policy, watch);
         this.clock = policy.clock();
-        this.filesPause = new Countdown(policy.clock());
-        this.testPause = new Countdown(policy.clock());
-        this.lateWrites = new Countdown(policy.clock());
-        this.membersPause = new Countdown(policy.clock());
+        this.untilFileCopy = new Countdown(policy.clock());
+        this.untilSelfTest = new Countdown(policy.clock());
+        this.lateWriteWindow = new Countdown(policy.clock());
+        this.untilMemberCheck = new Countdown(policy.clock());
     }
 
     @Override
@@ -99,46 +111,47 @@ public final class BucketMaintainer extends BucketMaintenance {
             return false;
         }
         testBucket();
-        if (membersPause.hasEnded()) {
+        if (untilMemberCheck.hasEnded()) {
             olderMember = newest.version() == BucketFormat.PACKED ? null : host.packsBlocked();
-            membersPause.start(FILES_PAUSE);
+            untilMemberCheck.start(FILES_INTERVAL);
         }
         if (scrubber.beginRound()) {
             stamps.forget();
             copiedFiles.clear();
             new BucketMark(objects).repair();
-            valuesReplaced = true;
+            valueCleanupDue = true;
             stampsDue = true;
         }
         if (writerRestarts != writer.restarts()) {
             writerRestarts = writer.restarts();
-            lateWrites.start(LATE_WRITES);
+            lateWriteWindow.start(LATE_WRITE_WINDOW);
         }
-        if (filesPause.hasEnded()) {
-            filesPause.start(FILES_PAUSE);
+        if (untilFileCopy.hasEnded()) {
+            untilFileCopy.start(FILES_INTERVAL);
             copyFiles(dataDirectory);
             scrubber.probeOldestStep(newest);
-            if (!lateWrites.hasEnded() && unfit == null) {
+            if (!lateWriteWindow.hasEnded() && selfTestFailure == null) {
                 cleaner.deleteLateValues(newest);
-                valuesReplaced = true; // That covers the steps that have been packed meanwhile.
+                valueCleanupDue =
+                        true; // The cleaner's next pass finds the late values of steps that have been packed meanwhile.
             }
         }
-        packs.catalog(); // Lists again after a failure, which may show damage.
+        packs.catalog(); // After a failed write, this lists the pack files again, which may reveal corruption.
         if (damage() != null) {
             return olderMember == null && repair(newest);
         }
-        if (valuesReplaced && unfit == null) {
-            valuesReplaced = cleaner.deleteValues();
+        if (valueCleanupDue && selfTestFailure == null) {
+            valueCleanupDue = cleaner.deleteValues();
             return true;
         }
         if (packsBlocked() != null) {
             return scrubber.readSome(newest);
         }
-        valuesReplaced = true;
+        valueCleanupDue = true;
         if (packer.mergeIfDue() || packer.packIfDue(newest)) {
             return true;
         }
-        valuesReplaced = false;
+        valueCleanupDue = false;
         writer.allowShortLocks();
         if (stampsDue) {
             stampsDue = stamps.bundle(dataDirectory);
@@ -148,30 +161,32 @@ public final class BucketMaintainer extends BucketMaintenance {
     }
 
     private void testBucket() throws IOException {
-        if (testPause.hasEnded()) {
-            unfit = selfTest(BucketObjects.VALUES);
-            missingRight = unfit == null && selfTest(PackRange.PACKS) == null && selfTest(BucketObjects.STEPS) == null
+        if (untilSelfTest.hasEnded()) {
+            selfTestFailure = selfTest(BucketObjects.VALUES);
+            missingPermission = selfTestFailure == null
+                            && selfTest(PackRange.PACKS) == null
+                            && selfTest(BucketObjects.STEPS) == null
                     ? null
                     : "packs need s3:PutObject, s3:DeleteObject and s3:DeleteObjectVersion for all of " + objects.url();
-            testPause.start(missingRight == null ? Duration.ofDays(1) : TEST_PAUSE);
+            untilSelfTest.start(missingPermission == null ? Duration.ofDays(1) : SELF_TEST_RETRY);
         }
     }
 
     private @Nullable String selfTest(String prefix) throws IOException {
         try {
             return objects.bucket().selfTest(prefix);
-        } catch (Bucket.RefusedException refused) {
-            if (!refused.isDenied()) {
-                throw refused;
+        } catch (Bucket.RefusedException rejection) {
+            if (!rejection.isDenied()) {
+                throw rejection;
             }
-            return refused.getMessage();
+            return rejection.getMessage();
         }
     }
 
     private boolean repair(Point newest) throws IOException {
         String reason = damage();
         BucketWriter.StepDamage steps = writer.damage();
-        valuesReplaced = true;
+        valueCleanupDue = true;
         if (steps != null && newest.steps() < steps.steps()) {
             writer.preparePack();
         } else if (steps == null || packs.damage() != null) {
@@ -243,12 +258,12 @@ public final class BucketMaintainer extends BucketMaintenance {
 
     @Override
     public @Nullable String unfit() {
-        return unfit;
+        return selfTestFailure;
     }
 
     @Override
     public @Nullable String packsBlocked() {
-        String right = missingRight;
+        String right = missingPermission;
         return right != null ? right : olderMember;
     }
 

@@ -9,10 +9,10 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The object that marks a continuous backup, and says whether it is encrypted. Nothing locks or signs it, so it never
- * stops a restore.
+ * The marker object {@code CONTINUOUS}, which identifies a continuous backup and states whether it is encrypted. The
+ * marker is neither locked nor signed, so its loss or corruption never prevents a restore.
  *
- * <p>Threading: any thread.
+ * <p>Thread-safe.
  */
 record BucketMark(BucketObjects objects) {
     static final String NAME = "CONTINUOUS";
@@ -25,20 +25,26 @@ record BucketMark(BucketObjects objects) {
         return objects.cipher().isOn() ? ENCRYPTED : PLAIN;
     }
 
-    private boolean says(byte[] text) throws IOException {
+    private boolean hasContent(byte[] text) throws IOException {
         return Arrays.equals(text, BucketObjects.ifIntact(() -> objects.readStored(NAME, null, LENGTH_MAX)));
     }
 
-    /** Comes before other objects are read. Returns whether the mark calls the backup encrypted. */
+    /**
+     * Returns whether the marker states that the backup is encrypted, and if so informs the cipher. Call it before
+     * reading other objects.
+     */
     boolean read() throws IOException {
-        boolean encrypted = says(ENCRYPTED);
+        boolean encrypted = hasContent(ENCRYPTED);
         if (encrypted) {
             objects.cipher().confirm();
         }
         return encrypted;
     }
 
-    /** As {@link #read}, for a writer. An encrypted backup may have no other object yet. */
+    /**
+     * Throws if the marker states that the backup is encrypted, but no key is configured. A writer needs this check
+     * because the backup may have no encrypted object yet. Like {@link #read}, it informs the cipher.
+     */
     void requireKey() throws IOException {
         if (read() && !objects.cipher().isOn()) {
             throw objects.cipher().lacksKey(NAME + " says so");
@@ -46,10 +52,10 @@ record BucketMark(BucketObjects objects) {
     }
 
     boolean isRightOrMissing() throws IOException {
-        return says(expected()) || !objects.names(NAME, "", 1).contains(NAME);
+        return hasContent(expected()) || !objects.names(NAME, "", 1).contains(NAME);
     }
 
-    /** Begins a backup in an empty bucket. */
+    /** Begins a backup by writing the marker. Throws if the bucket is neither empty nor a backup. */
     void claim() throws IOException {
         Bucket bucket = objects.bucket();
         List<String> other = bucket.list("", "", 1);
@@ -60,7 +66,10 @@ record BucketMark(BucketObjects objects) {
         bucket.put(NAME, expected());
     }
 
-    /** Tests that the bucket rejects a second write of the mark. Competing writers rely on conditional writes. */
+    /**
+     * Checks that the bucket supports conditional writes, by trying to overwrite the marker. Fencing between competing
+     * writers depends on them.
+     */
     void requireConditionalWrites() throws IOException {
         Bucket bucket = objects.bucket();
         if (bucket.put(NAME, expected()) && bucket.put(NAME, "This server overwrites objects.\n".getBytes(UTF_8))) {
@@ -69,9 +78,12 @@ record BucketMark(BucketObjects objects) {
         }
     }
 
-    /** Writes a lost or damaged mark again. A bucket that was emptied must not look like a backup again. */
+    /**
+     * Rewrites a missing or corrupt marker. Does so only if an intact restore point exists, because an emptied bucket
+     * must not look like a backup again.
+     */
     void repair() throws IOException {
-        if (!says(expected()) && objects.intactPointBelow(Long.MAX_VALUE) != null) {
+        if (!hasContent(expected()) && objects.intactPointBelow(Long.MAX_VALUE) != null) {
             objects.bucket().deleteVersions(objects.bucket().versionsOf(NAME));
             objects.bucket().put(NAME, expected());
         }

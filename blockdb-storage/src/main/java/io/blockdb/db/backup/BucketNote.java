@@ -7,14 +7,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A short text in the bucket that changes. Each change has the next number, so only one of two writers succeeds. Notes
- * are below {@code values/}, where every writer may delete.
+ * A note: a short, mutable string in the continuous backup, such as the lease or the member list. An update creates the
+ * object with the next number by a conditional write, which makes it a compare-and-swap. Notes are stored below
+ * {@code values/}, where every writer has permission to delete.
  *
- * <p>Threading: any thread.
+ * <p>Thread-safe.
  *
- * @param number -1 if there is none yet
- * @param text empty if there is none, or if it is damaged
- * @param damaged the name of its object if that cannot be read, else null
+ * @param prefix the name prefix, which identifies the note
+ * @param number the note's version number, or -1 if the note does not exist
+ * @param text the content; empty if the note does not exist or is corrupt
+ * @param damaged the name of the note's object if that is corrupt, and otherwise null
  */
 record BucketNote(
         String prefix, long number, String text, @Nullable String damaged) {
@@ -34,7 +36,8 @@ record BucketNote(
             String newest = first.get(0);
             String text = BucketObjects.ifIntact(() -> objects.load(newest, LENGTH_MAX, BucketNote::decode));
             if (text == null) {
-                first = objects.storedNames(prefix, "", 1); // Its writer may have replaced it.
+                first = objects.storedNames(
+                        prefix, "", 1); // List again, because a writer may just have replaced and deleted the object.
             }
             if (first.contains(newest)) {
                 return new BucketNote(
@@ -48,9 +51,10 @@ record BucketNote(
     }
 
     /**
-     * Writes the next note. Older ones do no harm, so the bucket may refuse to delete them.
+     * Writes the note's next version, and throws if another writer was first. Then tries to delete the older versions,
+     * which are harmless if they remain.
      *
-     * @return whether it has found older ones, and deleted them with all their versions
+     * @return whether older versions existed, and were all deleted
      */
     boolean replace(BucketObjects objects, String newText) throws IOException {
         String name =
@@ -60,7 +64,10 @@ record BucketNote(
         return !older.isEmpty() && objects.bucket().deleteVersions(older).isEmpty();
     }
 
-    /** Writes the next note unless this one is intact and has the text. Returns the newest. */
+    /**
+     * Writes the note's next version, unless this version is intact and already has the text. Returns the resulting
+     * version.
+     */
     BucketNote update(BucketObjects objects, String newText) throws IOException {
         if (damaged == null && text.equals(newText)) {
             return this;

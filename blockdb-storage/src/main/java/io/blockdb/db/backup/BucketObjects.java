@@ -34,14 +34,17 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The objects of a continuous backup, by their names. docs/internals/formats.md describes them.
+ * Names, lists, reads and writes the objects of a continuous backup, and encrypts them if a key is configured.
+ * docs/internals/formats.md describes the objects.
  *
- * <p>An object that may have to be written again has a <i>generation</i> at the end of its name. The highest one
- * counts. The rest of the name is its <i>stem</i>.
+ * <p>Objects are write-once. One that may have to be rewritten has a <i>generation</i> number at the end of its name,
+ * and the highest generation is the valid one. The name without the generation is its <i>stem</i>. In a versioned
+ * bucket, a version is <i>hidden</i> if a newer version or a delete marker covers it.
  *
- * <p>Listings leave out what other programs have put between the objects, so it is neither read nor deleted.
+ * <p>Listings omit the objects that other programs have stored among the backup's, so those are neither read nor
+ * deleted.
  *
- * <p>Threading: any thread.
+ * <p>Thread-safe.
  */
 public final class BucketObjects {
     static final String STEPS = "steps/";
@@ -49,7 +52,10 @@ public final class BucketObjects {
     public static final String VALUES = "values/";
     static final int PAGE = 1000;
 
-    /** A listing ends at the name after the last wanted one. A few more versions usually save a second request. */
+    /**
+     * How many extra versions a listing requests. A listing is complete only when it reaches the name after the last
+     * wanted one, so a few extra versions usually save a second request.
+     */
     private static final int LISTING_SLACK = 9;
 
     private static final Pattern NUMBERED =
@@ -59,21 +65,30 @@ public final class BucketObjects {
     private static final Pattern OWN_NAME = Pattern.compile("(?:steps|points|stamps)/[0-9]{7}(?:/[0-9]{3}){3}"
             + "|values/\\w+/[0-9]{7}(?:/[0-9]{3}){3}-[0-9]{9}|" + PackRange.NAME.pattern());
 
-    /** The names of points count down from here, because a listing can only begin with the smallest name. */
+    /**
+     * The number in the name of restore point 0. The names count down from here, so that a listing, which is always
+     * ascending, begins with the newest point.
+     */
     private static final long FIRST_POINT = 9_999_999_999_999_999L;
 
     private final Bucket bucket;
     private final BucketCipher cipher;
     private final AtomicLong bytesRead = new AtomicLong();
 
-    /** Null for a writer. Its duty repeats what fails, and it replaces an object that is hidden. */
+    /**
+     * Retries the requests of a restore or a verification. Null for a writer, whose background task does the retrying,
+     * and which rewrites a hidden object instead of reading its older versions.
+     */
     private final @Nullable RequestRetry retry;
 
-    /** Why reads have failed. They are not repeated, so that both passes of a salvage see the same backup. */
-    private final Map<String, String> unreadable = new ConcurrentHashMap<>();
+    /**
+     * The error message of each read that a salvage has given up, by name, version and offset. Those reads are not
+     * repeated, so that both passes of the salvage see the same backup.
+     */
+    private final Map<String, String> failedReads = new ConcurrentHashMap<>();
 
     private volatile boolean skipsUnreadable;
-    private volatile @Nullable CorruptionException hiding;
+    private volatile @Nullable CorruptionException hiddenVersionError;
     private volatile @Nullable String copyOfValues;
 
     interface Parser<T> {
@@ -81,7 +96,11 @@ public final class BucketObjects {
     }
 
     interface Loader<T> {
-        /** @param version null for the current one */
+        /**
+         * Reads and parses one version of an object.
+         *
+         * @param version the version id, or null for the current version
+         */
         T load(String name, @Nullable String version) throws IOException;
     }
 
@@ -89,7 +108,7 @@ public final class BucketObjects {
         T send() throws IOException;
     }
 
-    /** Ends a listing early. */
+    /** Thrown by a listing's visitor to stop the listing once it has enough names. */
     private static final class PageFull extends IOException {
         private static final long serialVersionUID = 1L;
     }
@@ -105,8 +124,8 @@ public final class BucketObjects {
     }
 
     /**
-     * The same objects for the writer of an existing backup. If the backup's disk is unmounted, every call throws a
-     * {@link BackupMissingException} and changes nothing.
+     * Returns a view for the writer of an existing backup. If the backup's disk is unmounted, every call on the view
+     * throws a {@link BackupMissingException} and modifies nothing.
      */
     public BucketObjects whileBackupExists() {
         return new BucketObjects(bucket.guardedBy(this::requireBackup), cipher, retry);
@@ -119,9 +138,10 @@ public final class BucketObjects {
     }
 
     /**
-     * Waits while the bucket is unavailable, and also reads versions that a newer one or a delete marker hides.
+     * Returns an instance for a restore or a verification. It retries while the bucket is unavailable, and falls back
+     * on versions that a newer version or a delete marker hides.
      *
-     * @param notes gets a message when it begins to wait
+     * @param notes receives messages for the user, such as that the bucket is unavailable
      */
     public static BucketObjects forReading(Bucket bucket, BackupEncryption keys, Consumer<String> notes) {
         return new BucketObjects(bucket, new BucketCipher(keys, bucket.url()), new RequestRetry(notes));
@@ -147,15 +167,18 @@ public final class BucketObjects {
         return bytesRead.get();
     }
 
-    /** Throws if an object was read from a hidden version, which a rule of the bucket may delete. */
+    /** Throws if an object was intact only in a hidden version, which a lifecycle rule of the bucket may delete. */
     void requireNoneHidden() throws CorruptionException {
-        CorruptionException found = hiding;
+        CorruptionException found = hiddenVersionError;
         if (found != null) {
             throw found;
         }
     }
 
-    /** Throws if a listing has shown that another program has copied an object with erasable values. */
+    /**
+     * Throws if a listing has found another program's copy of an object with erasable values, because erasure would not
+     * reach that copy.
+     */
     void requireNoCopyOfValues() throws BackupRefusedException {
         String found = copyOfValues;
         if (found != null) {
@@ -167,7 +190,10 @@ public final class BucketObjects {
 
     // ---- Names
 
-    /** Groups of digits keep the directories small. */
+    /**
+     * Formats a number as 16 digits in slash-separated groups, such as 0000000/000/004/711. The groups keep the
+     * directories of a file system small.
+     */
     static String path(long number) {
         return new StringBuilder(String.format(Locale.ROOT, "%016d", number))
                 .insert(13, '/')
@@ -176,7 +202,7 @@ public final class BucketObjects {
                 .toString();
     }
 
-    /** Turns a number into one that sorts the other way round, and back. */
+    /** Maps a number to one that sorts in the opposite order. The function is its own inverse. */
     static long reversed(long number) {
         return FIRST_POINT - number;
     }
@@ -205,7 +231,11 @@ public final class BucketObjects {
         return VALUES + shard + "/";
     }
 
-    /** @param end how many entries the shard has after the step of these values */
+    /**
+     * Returns the name, without the generation, of the object with one step's erasable values of a shard.
+     *
+     * @param end the shard's entry count after that step
+     */
     static String valuesStem(int shard, long end) {
         return valuesOf(shard) + path(end) + "-";
     }
@@ -228,18 +258,21 @@ public final class BucketObjects {
         return retry == null ? request.send() : retry.send(request);
     }
 
-    /** The versions of the first names after one, in order of their names. Delete markers count for no name. */
-    List<Version> versions(String prefix, String after, int names) throws IOException {
+    /**
+     * Lists all versions of the first {@code maxNames} objects below {@code prefix} whose names follow {@code after},
+     * sorted by name. A name that has only delete markers does not count towards the limit.
+     */
+    List<Version> versions(String prefix, String after, int maxNames) throws IOException {
         return send(() -> {
             List<Version> found = new ArrayList<>();
             NavigableSet<String> seen = new TreeSet<>();
             try {
-                bucket.versions(prefix, after, Math.min(names, PAGE) + LISTING_SLACK, version -> {
+                bucket.versions(prefix, after, Math.min(maxNames, PAGE) + LISTING_SLACK, version -> {
                     if (!isOwn(version.name())) {
                         noteIfCopy(version);
                         return;
                     }
-                    if (!version.deleteMarker() && seen.add(version.name()) && seen.size() > names) {
+                    if (!version.deleteMarker() && seen.add(version.name()) && seen.size() > maxNames) {
                         throw new PageFull();
                     }
                     found.add(version);
@@ -264,16 +297,19 @@ public final class BucketObjects {
         return versions(prefix, "", Integer.MAX_VALUE);
     }
 
-    /** The versions with content. None without the right to list them. */
-    List<Version> readableVersions(String prefix, String after, int names) throws IOException {
+    /**
+     * Lists the versions of the first {@code maxNames} objects after a name, without delete markers. Returns an empty
+     * list if the bucket rejects the request, as it does without the permission to list versions.
+     */
+    List<Version> readableVersions(String prefix, String after, int maxNames) throws IOException {
         try {
-            return versions(prefix, after, names).stream()
+            return versions(prefix, after, maxNames).stream()
                     .filter(version -> !version.deleteMarker())
                     .toList();
-        } catch (Bucket.RefusedException refused) {
-            if (retry != null && refused.isDenied() && prefix.equals(POINTS)) {
+        } catch (Bucket.RefusedException rejected) {
+            if (retry != null && rejected.isDenied() && prefix.equals(POINTS)) {
                 retry.noteOnce("newer restore points may be hidden by delete markers, which cannot be listed: "
-                        + refused.getMessage());
+                        + rejected.getMessage());
             }
             return List.of();
         }
@@ -294,21 +330,24 @@ public final class BucketObjects {
         return names;
     }
 
-    /** The first names after one that have any version with content. */
+    /** Lists the first {@code limit} names after {@code after} that have a current or hidden version with content. */
     List<String> storedNames(String prefix, String after, int limit) throws IOException {
         SortedSet<String> names = new TreeSet<>(currentNames(prefix, after, limit));
         readableVersions(prefix, after, limit).forEach(version -> names.add(version.name()));
         return names.stream().limit(limit).toList();
     }
 
-    /** The first names after one that {@link #load} finds. */
+    /**
+     * Lists the first {@code limit} names after {@code after} that {@link #load} can find: the current objects and,
+     * except for a writer, the hidden ones.
+     */
     List<String> names(String prefix, String after, int limit) throws IOException {
         return retry == null ? currentNames(prefix, after, limit) : storedNames(prefix, after, limit);
     }
 
     // ---- Reading
 
-    /** Reads an object, or returns null if it is missing or damaged. */
+    /** Runs a read, and returns null instead of throwing if the object is missing or corrupt. */
     public static <T> @Nullable T ifIntact(Request<T> read) throws IOException {
         try {
             return read.send();
@@ -317,7 +356,12 @@ public final class BucketObjects {
         }
     }
 
-    /** @throws CorruptionException if the object is missing, damaged or longer than the limit */
+    /**
+     * Reads, decrypts and parses an object. Except for a writer, falls back on hidden versions if the current one is
+     * missing or corrupt.
+     *
+     * @throws CorruptionException if the object is missing, corrupt, or longer than {@code limit} bytes
+     */
     <T> T load(String name, int limit, Parser<T> parser) throws IOException {
         return load(name, (same, version) -> parser.parse(name, read(name, version, limit)));
     }
@@ -325,48 +369,52 @@ public final class BucketObjects {
     private <T> T load(String name, Loader<T> loader) throws IOException {
         try {
             return loader.load(name, null);
-        } catch (CorruptionException damage) {
-            for (Version version : retry == null ? List.<Version>of() : versionsToReplace(name, damage)) {
-                T hidden = version.latest() || version.deleteMarker() ? null : loadHidden(damage, version, loader);
+        } catch (CorruptionException corruption) {
+            for (Version version : retry == null ? List.<Version>of() : versionsToReplace(name, corruption)) {
+                T hidden = version.latest() || version.deleteMarker() ? null : loadHidden(corruption, version, loader);
                 if (hidden != null) {
-                    hiding = damage.toldAs(damage.reason() + ", but an older version is intact");
+                    hiddenVersionError = corruption.toldAs(corruption.reason() + ", but an older version is intact");
                     return hidden;
                 }
             }
-            throw damage;
+            throw corruption;
         }
     }
 
     /**
-     * Lists the versions of a missing or corrupt object. If the bucket rejects that, the damage is thrown with the
-     * reason.
+     * Lists the versions of a missing or corrupt object. If the bucket rejects the listing, throws the original
+     * corruption with that reason appended.
      */
-    private List<Version> versionsToReplace(String name, CorruptionException damage) throws IOException {
+    private List<Version> versionsToReplace(String name, CorruptionException corruption) throws IOException {
         try {
             return versions(name, "", 1);
-        } catch (Bucket.RefusedException refused) {
-            throw damage.toldAs(damage.reason() + ". An older version may be intact, but " + refused.getMessage());
+        } catch (Bucket.RefusedException rejected) {
+            throw corruption.toldAs(
+                    corruption.reason() + ". An older version may be intact, but " + rejected.getMessage());
         }
     }
 
-    private <T> @Nullable T loadHidden(CorruptionException damage, Version version, Loader<T> loader)
+    private <T> @Nullable T loadHidden(CorruptionException corruption, Version version, Loader<T> loader)
             throws IOException {
         try {
             return ifIntact(() -> loader.load(version.name(), version.id()));
-        } catch (Bucket.RefusedException refused) {
-            if (!refused.isDenied()) {
-                throw refused;
+        } catch (Bucket.RefusedException rejected) {
+            if (!rejected.isDenied()) {
+                throw rejected;
             }
             throw new Bucket.RefusedException(
                     url() + "/" + version.name() + " is hidden by a delete marker, or was overwritten ("
-                            + damage.reason() + "). Its version " + version.id()
+                            + corruption.reason() + "). Its version " + version.id()
                             + " still exists. Allow s3:GetObjectVersion, or delete what hides it. "
-                            + refused.getMessage(),
+                            + rejected.getMessage(),
                     true);
         }
     }
 
-    /** Reads one version, and looks for no other. */
+    /**
+     * Reads and decrypts one version of an object, or the current one if {@code version} is null. Never falls back on
+     * another version.
+     */
     byte[] read(String name, @Nullable String version, int limit) throws IOException {
         return cipher.decrypt(name, 0, readStored(name, version, limit));
     }
@@ -390,8 +438,8 @@ public final class BucketObjects {
     }
 
     /**
-     * From now on an object counts as damaged if the bucket lists it, but fails to deliver it. A missing right is no
-     * damage.
+     * From now on, treats an object as corrupt if the bucket lists it but fails to deliver it, so that a salvage
+     * continues. A missing permission still causes its own exception.
      */
     public void skipUnreadable() {
         skipsUnreadable = true;
@@ -399,8 +447,8 @@ public final class BucketObjects {
 
     private <T> T fetch(String name, @Nullable String version, long offset, Request<Optional<T>> read)
             throws IOException {
-        String place = name + " " + version + " " + offset;
-        for (int attempt = 1; !unreadable.containsKey(place); attempt++) {
+        String readKey = name + " " + version + " " + offset;
+        for (int attempt = 1; !failedReads.containsKey(readKey); attempt++) {
             try {
                 return send(read).orElseThrow(() -> missing(name));
             } catch (CorruptionException | Bucket.RefusedException | AccessDeniedException | InterruptedIOException e) {
@@ -416,25 +464,26 @@ public final class BucketObjects {
                                     + ". If it fails again, 'restore --salvage' continues without this object",
                             e);
                 } else if (attempt > 1 || e instanceof Bucket.UnavailableException) {
-                    unreadable.put(place, String.valueOf(e.getMessage()));
+                    failedReads.put(readKey, String.valueOf(e.getMessage()));
                 }
             }
         }
-        throw new CorruptionException(name, offset, 0, "the object cannot be read: " + unreadable.get(place));
+        throw new CorruptionException(name, offset, 0, "the object cannot be read: " + failedReads.get(readKey));
     }
 
     /**
-     * As {@link #load}. If that fails, it reads the highest generation, because a writer may have replaced the object.
+     * Loads an object. If it is missing or corrupt, loads the highest generation of the same stem instead, because a
+     * writer may have replaced the object.
      */
     <T> T loadOrNewer(String known, Loader<T> loader) throws IOException {
         String name = known;
         while (true) {
             try {
                 return load(name, loader);
-            } catch (CorruptionException damage) {
+            } catch (CorruptionException corruption) {
                 List<String> newer = names(stem(name), name, PAGE);
                 if (newer.isEmpty()) {
-                    throw damage;
+                    throw corruption;
                 }
                 name = newer.get(newer.size() - 1);
             }
@@ -445,7 +494,9 @@ public final class BucketObjects {
         return load(stepName(number), limit, (name, object) -> BucketFormat.step(name, object, number, limit));
     }
 
-    /** The erasable values that a step has of a shard. */
+    /**
+     * Reads a step's erasable values of one shard. Sends no request if the step has no erasable entry in that shard.
+     */
     Values values(Step step, int shard, int limit) throws IOException {
         if (!step.hasErasable(shard)) {
             return new Values(0);
@@ -461,13 +512,16 @@ public final class BucketObjects {
         });
     }
 
-    /** The number of the first step that exists from one on, or {@link Long#MAX_VALUE}. */
+    /**
+     * Returns the number of the first existing step at or after {@code from}, or {@link Long#MAX_VALUE} if there is
+     * none.
+     */
     long nextStep(long from) throws IOException {
         List<String> next = names(STEPS, from == 0 ? "" : stepName(from - 1), 1);
         return next.isEmpty() ? Long.MAX_VALUE : number(next.get(0));
     }
 
-    /** The number after that of the last step, and at least {@code from}. */
+    /** Returns the number of the last existing step plus one, but at least {@code from}. */
     long stepsEnd(long from) throws IOException {
         long end = from;
         for (List<String> page; !(page = names(STEPS, end == 0 ? "" : stepName(end - 1), PAGE)).isEmpty(); ) {
@@ -481,7 +535,8 @@ public final class BucketObjects {
     }
 
     /**
-     * The number of the newest point that exists, also a hidden one; or -1. A reader would take that for the newest.
+     * Returns the number of the newest restore point, or -1 if there is none. Hidden points count, because a restore
+     * would read them.
      */
     long lastPoint() throws IOException {
         List<String> first = storedNames(POINTS, "", 1);
@@ -493,7 +548,10 @@ public final class BucketObjects {
         return first.isEmpty() ? -1 : reversed(number(first.get(0)));
     }
 
-    /** The number of the first point that exists from one on, and at most {@code end}. */
+    /**
+     * Returns the number of the first existing restore point from {@code from} (inclusive) to {@code end} (exclusive),
+     * or {@code end} if there is none. Uses a binary search, because points can only be listed newest first.
+     */
     long nextPoint(long from, long end) throws IOException {
         long low = from;
         for (long high = end; low < high; ) {
@@ -508,7 +566,10 @@ public final class BucketObjects {
         return low;
     }
 
-    /** The newest intact point below a number, or null. */
+    /**
+     * Returns the newest intact restore point with a number below {@code end}, or null if there is none. Does not look
+     * into pack files.
+     */
     @Nullable
     Point intactPointBelow(long end) throws IOException {
         for (long last = lastPointBelow(end); last >= 0; last = lastPointBelow(last)) {
@@ -521,7 +582,10 @@ public final class BucketObjects {
         return null;
     }
 
-    /** The newest intact point that is early enough, or null. */
+    /**
+     * Returns the newest intact restore point that satisfies {@code earlyEnough}, or null if there is none. Uses a
+     * binary search, and does not look into pack files.
+     */
     @Nullable
     Point newestPoint(Predicate<Point> earlyEnough) throws IOException {
         Point last = intactPointBelow(Long.MAX_VALUE);
@@ -555,7 +619,10 @@ public final class BucketObjects {
         return count;
     }
 
-    /** Whether a continuous backup was begun here. Its mark is not locked, so the other objects count too. */
+    /**
+     * Returns whether a continuous backup has been begun in this bucket. The marker object is not locked and may be
+     * lost, so any restore point, step or pack file also counts.
+     */
     public boolean isBackup() throws IOException {
         if (names(BucketMark.NAME, "", 1).contains(BucketMark.NAME)) {
             return true;
@@ -570,12 +637,20 @@ public final class BucketObjects {
 
     // ---- Writing
 
-    /** @throws IOException also if another writer was first */
+    /**
+     * Encrypts an object, and creates it with a conditional write.
+     *
+     * @param lockedUntil when the object lock expires, or null for no lock
+     * @throws IOException if the request fails, or another writer has created the name first
+     */
     void put(String name, byte[] object, @Nullable Instant lockedUntil) throws IOException {
         store(name, cipher.encrypt(name, 0, object), lockedUntil);
     }
 
-    /** Joins the parts of a pack, and empties their list to free the memory. Otherwise as {@link #put}. */
+    /**
+     * Encrypts and concatenates the parts of a pack file, and creates the object with a conditional write. Clears
+     * {@code parts} to free their memory.
+     */
     void putPack(String name, List<byte[]> parts, @Nullable Instant lockedUntil) throws IOException {
         for (int i = 0; i < parts.size(); i++) {
             parts.set(i, cipher.encrypt(name, i, parts.get(i)));
@@ -593,31 +668,34 @@ public final class BucketObjects {
         }
     }
 
-    /** The name of the highest generation, also a hidden one; or null. */
+    /** Returns the name of a stem's highest generation, even if that is hidden, or null if there is none. */
     @Nullable
     String newestName(String stem) throws IOException {
         List<Version> all = readableVersions(stem, "", PAGE);
         return all.isEmpty() ? null : all.get(all.size() - 1).name();
     }
 
-    /** The name of the generation after one, or of the first. */
+    /** Returns the name of the generation after {@code newest}, or of generation 0 if that is null. */
     static String nextName(String stem, @Nullable String newest) {
         return withGeneration(stem, newest == null ? 0 : Long.parseLong(newest.substring(stem.length())) + 1);
     }
 
-    /** Writes erasable values. A writer that was held up may come after an erasure. It then deletes its own object. */
+    /**
+     * Writes an object with erasable values, and then deletes all but the highest generation of its stem. A stalled
+     * writer whose upload arrives after an erasure thus deletes its own outdated object.
+     */
     void putValues(String name, byte[] object) throws IOException {
         put(name, object, null);
         deleteOlder(stem(name));
     }
 
-    /** As {@link #putValues}, for those of a pack. */
+    /** Writes the erasable values of a pack file, and then deletes all but their highest generation. */
     void putPackValues(String name, List<byte[]> parts) throws IOException {
         putPack(name, parts, null);
         deleteOlder(stem(name));
     }
 
-    /** Deletes all but the current version of the highest generation. */
+    /** Deletes every version with the given stem, except the current version of the highest generation. */
     void deleteOlder(String stem) throws IOException {
         List<Version> all = versions(stem);
         String newest = all.stream()
@@ -629,12 +707,16 @@ public final class BucketObjects {
                 .toList());
     }
 
-    /** Deletes versions that no lock should protect. */
+    /**
+     * Deletes versions of objects with erasable values, and throws if the bucket rejects any. Such objects are written
+     * without an object lock.
+     */
     void deleteValues(List<Version> versions) throws IOException {
-        List<Version> refused = bucket.deleteVersions(versions);
-        if (!refused.isEmpty()) {
-            throw new IOException(url() + " refuses to delete " + refused.get(0).name()
-                    + ". Allow s3:DeleteObject and s3:DeleteObjectVersion, and give the bucket no default retention");
+        List<Version> rejected = bucket.deleteVersions(versions);
+        if (!rejected.isEmpty()) {
+            throw new IOException(
+                    url() + " refuses to delete " + rejected.get(0).name()
+                            + ". Allow s3:DeleteObject and s3:DeleteObjectVersion, and give the bucket no default retention");
         }
     }
 }

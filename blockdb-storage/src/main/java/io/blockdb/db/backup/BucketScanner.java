@@ -23,14 +23,14 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the blocks of a continuous backup in order: from packs as far as they go, and then from steps. If an object
- * fails, it lists the packs again, because a writer may have replaced it. Then it tries the other objects with the
- * same blocks. So a block may come twice.
+ * Reads the blocks of a continuous backup in order: from pack files as far as they go, and then from steps. If an
+ * object is missing or corrupt, the scanner lists the pack files again, because a writer may have replaced the object.
+ * It then tries the other objects that contain the same blocks, so a block may be delivered twice.
  *
- * <p>Threading: one thread.
+ * <p>Not thread-safe.
  */
 final class BucketScanner implements AutoCloseable {
-    /** Bounds the memory if millions of objects are damaged. */
+    /** The maximum number of corrupt objects that are recorded. Bounds the memory if millions are corrupt. */
     private static final int DAMAGE_MAX = 10_000;
 
     private final BucketObjects objects;
@@ -44,28 +44,38 @@ final class BucketScanner implements AutoCloseable {
     private long position;
     private long nextPoint;
 
-    /** A point that was read before its steps. */
-    private @Nullable Point ahead;
+    /** The restore point that was read last, kept because its steps may not have been read yet. */
+    private @Nullable Point lastReadPoint;
 
-    /** The last values that were read for another object than their own pack. */
+    /** The values that {@link #borrowValues} has loaded last, cached for the following steps. */
     private @Nullable PackValues borrowed;
 
-    /** It refuses an object with a {@link CorruptionException}. */
+    /**
+     * Receives the blocks and restore points in order. It rejects an object by throwing a {@link CorruptionException}.
+     */
     interface Sink {
         void take(Step blocks, List<Values> values) throws IOException;
 
-        /** Comes after the blocks of the point. */
+        /** Receives a restore point, after all blocks that the point covers. */
         void take(Point point) throws IOException;
     }
 
-    /** @param damage why some of its values are missing, or null */
+    /**
+     * A step with its erasable values, by shard.
+     *
+     * @param damage why some of the values are missing, or null if none are
+     */
     private record LoadedStep(
             Step step,
             List<Values> values,
             int bytes,
             @Nullable CorruptionException damage) {}
 
-    /** @param first the number of the first step to read */
+    /**
+     * Creates a scanner.
+     *
+     * @param first the number of the first step to read
+     */
     BucketScanner(BucketObjects objects, PackCatalog catalog, long first, Sink sink) {
         this.objects = objects;
         this.catalog = catalog;
@@ -74,7 +84,7 @@ final class BucketScanner implements AutoCloseable {
         this.points = new ObjectPrefetcher<>(objects::point, point -> 0);
     }
 
-    /** The number of the next step. */
+    /** Returns the number of the next step to read. */
     long position() {
         return position;
     }
@@ -83,18 +93,18 @@ final class BucketScanner implements AutoCloseable {
         return catalog;
     }
 
-    /** The objects that have failed so far. */
+    /** Returns an exception for each object found missing or corrupt so far. */
     Collection<CorruptionException> damage() {
         return damage.values();
     }
 
-    private void note(CorruptionException found) {
+    private void recordCorruption(CorruptionException found) {
         if (damage.size() < DAMAGE_MAX) {
             damage.putIfAbsent(found.file(), found);
         }
     }
 
-    /** Returns whether the packs have changed. */
+    /** Lists the pack files again, and returns whether they have changed. */
     private boolean listAgain() throws IOException {
         PackCatalog before = catalog;
         catalog = new PackCatalog(objects);
@@ -102,11 +112,12 @@ final class BucketScanner implements AutoCloseable {
     }
 
     /**
-     * Tries the next pack or step.
+     * Tries to read the next pack file or step, and passes its blocks to the sink.
      *
-     * @param end the first step that is not needed
-     * @return false if the packs were listed again, so that they may go beyond the end
-     * @throws CorruptionException if no object is left to try
+     * @param end the number of the first step that is not needed
+     * @return false if the read failed and must be repeated. The pack files have then been listed again, and may extend
+     *     beyond {@code end}
+     * @throws CorruptionException if no other object with these blocks is left to try
      */
     boolean readNext(long end) throws IOException {
         PackRange pack = catalog.having(position).stream()
@@ -128,7 +139,7 @@ final class BucketScanner implements AutoCloseable {
             }
             if (pack != null) {
                 failed.put(pack, e);
-                note(e);
+                recordCorruption(e);
                 return false;
             }
             throw catalog.having(position).stream()
@@ -138,45 +149,51 @@ final class BucketScanner implements AutoCloseable {
         }
     }
 
-    /** Returns where it ends. */
+    /**
+     * Passes a pack file's blocks and restore points to the sink, and returns the boundary at which the pack file ends.
+     */
     private Boundary readPack(PackRange range, PackReader reader) throws IOException {
         PackHeader header = reader.header(range);
         borrowed = null;
         List<Values> values;
-        CorruptionException lost = null;
+        CorruptionException valuesError = null;
         try {
             values = catalog.values(range).shards();
         } catch (CorruptionException e) {
             values = borrowValues(range.from(), range.to());
-            lost = e;
+            valuesError = e;
         }
-        Queue<Point> coming = new ArrayDeque<>(header.points());
+        Queue<Point> pendingPoints = new ArrayDeque<>(header.points());
         long blocks = End.blocks(header.start().ends());
-        takePoints(coming, blocks);
+        takePoints(pendingPoints, blocks);
         while (reader.hasNext()) {
             Step chunk = reader.nextChunk();
-            if (lost != null
+            if (valuesError != null
                     && values.isEmpty()
                     && IntStream.range(0, chunk.shards().size()).anyMatch(chunk::hasErasable)) {
-                throw lost;
+                throw valuesError;
             }
             sink.take(chunk, values);
             blocks += chunk.shards().stream().mapToLong(List::size).sum();
-            takePoints(coming, blocks);
+            takePoints(pendingPoints, blocks);
         }
-        if (lost != null && new PackCatalog(objects).live().contains(range)) {
-            note(lost);
+        if (valuesError != null && new PackCatalog(objects).live().contains(range)) {
+            recordCorruption(valuesError);
         }
         return header.end();
     }
 
-    private void takePoints(Queue<Point> coming, long blocks) throws IOException {
-        while (!coming.isEmpty() && End.blocks(coming.element().ends()) <= blocks) {
-            sink.take(coming.remove());
+    private void takePoints(Queue<Point> pendingPoints, long blocks) throws IOException {
+        while (!pendingPoints.isEmpty() && End.blocks(pendingPoints.element().ends()) <= blocks) {
+            sink.take(pendingPoints.remove());
         }
     }
 
-    /** The values of any pack that has some steps, by shard; or an empty list. */
+    /**
+     * Returns, by shard, the erasable values of any pack file that covers the steps from {@code from} (inclusive) to
+     * {@code to} (exclusive). They stand in for a lost values object. Returns an empty list if no such pack file has
+     * intact values.
+     */
     private List<Values> borrowValues(long from, long to) throws IOException {
         PackValues last = borrowed;
         if (last != null
@@ -197,21 +214,22 @@ final class BucketScanner implements AutoCloseable {
     private LoadedStep load(long number, int limit) throws IOException {
         Step step = objects.step(number, limit);
         List<Values> all = new ArrayList<>();
-        CorruptionException lost = null;
+        CorruptionException valuesError = null;
         int valueBytes = 0;
         for (int shard = 0; shard < step.shards().size(); shard++) {
             try {
                 all.add(objects.values(step, shard, limit - valueBytes));
             } catch (CorruptionException e) {
                 if (limit < LENGTH_MAX) {
-                    throw e; // They may only be too large for reading ahead.
+                    throw e; // The values may merely exceed the prefetch limit. The prefetcher then retries with the
+                    // full limit.
                 }
                 all.add(new Values(0));
-                lost = e;
+                valuesError = e;
             }
             valueBytes += all.get(shard).bytes();
         }
-        return new LoadedStep(step, all, step.bytes() + valueBytes, lost);
+        return new LoadedStep(step, all, step.bytes() + valueBytes, valuesError);
     }
 
     private void readStep(LoadedStep next) throws IOException {
@@ -223,14 +241,19 @@ final class BucketScanner implements AutoCloseable {
         position++;
     }
 
-    /** Reads the points that are in no pack, up to the position and below a number. */
+    /**
+     * Passes to the sink the restore points that are in no pack file, whose steps have been read, and whose number is
+     * below {@code end}.
+     */
     void readPoints(long end) throws IOException {
         boolean packFollows = catalog.having(position).stream()
                 .anyMatch(range -> catalog.exists(range.blocks()) && !failed.containsKey(range));
         while (nextPoint < end && !packFollows) {
             try {
-                Point point = ahead != null && ahead.number() == nextPoint ? ahead : points.get(nextPoint, end);
-                ahead = point;
+                Point point = lastReadPoint != null && lastReadPoint.number() == nextPoint
+                        ? lastReadPoint
+                        : points.get(nextPoint, end);
+                lastReadPoint = point;
                 if (point.steps() > position) {
                     return;
                 }
@@ -238,16 +261,18 @@ final class BucketScanner implements AutoCloseable {
                 nextPoint++;
             } catch (CorruptionException e) {
                 if (new PackCatalog(objects).end() <= position) {
-                    note(e);
+                    recordCorruption(e);
                 }
                 nextPoint = objects.nextPoint(nextPoint + 1, end);
             }
         }
     }
 
-    /** Takes what can be read of the object at which {@link #readNext} has failed, and goes on to the next one. */
+    /**
+     * Salvages what is readable of the object at which {@link #readNext} has failed, and advances to the next object.
+     */
     void skip(CorruptionException cause) throws IOException {
-        note(cause);
+        recordCorruption(cause);
         for (PackRange range : catalog.having(position)) {
             if (failed.containsKey(range)) {
                 readRemains(range);
@@ -259,7 +284,7 @@ final class BucketScanner implements AutoCloseable {
             LoadedStep next = load(position, LENGTH_MAX);
             sink.take(next.step, next.values);
         } catch (CorruptionException e) {
-            note(catalog.having(position).isEmpty() ? e : cause);
+            recordCorruption(catalog.having(position).isEmpty() ? e : cause);
         }
         position = catalog.all().stream()
                 .mapToLong(PackRange::from)
@@ -274,17 +299,17 @@ final class BucketScanner implements AutoCloseable {
         PackReader reader = intact != null ? intact : new PackReader(objects, name, null);
         PackHeader header = catalog.header(range);
         List<Values> values = borrowValues(range.from(), range.to());
-        Queue<Point> coming = new ArrayDeque<>(header == null ? List.of() : header.points());
+        Queue<Point> pendingPoints = new ArrayDeque<>(header == null ? List.of() : header.points());
         long blocks = header == null ? 0 : End.blocks(header.start().ends());
-        byte[] part = BucketObjects.ifIntact(reader::nextStored); // The header.
+        byte[] part = BucketObjects.ifIntact(reader::nextStored); // Skip the header part.
         for (int number = 0; part != null && (part = BucketObjects.ifIntact(reader::nextStored)) != null; number++) {
             try {
                 Step chunk = BucketFormat.step(name, reader.decrypt(part), number, LENGTH_MAX);
                 sink.take(chunk, values);
                 blocks += chunk.shards().stream().mapToLong(List::size).sum();
-                takePoints(coming, blocks);
+                takePoints(pendingPoints, blocks);
             } catch (CorruptionException e) {
-                note(e);
+                recordCorruption(e);
             }
         }
         nextPoint = Math.max(nextPoint, header == null ? 0 : header.end().points());

@@ -19,20 +19,27 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks for lost and damaged objects. Each round lists packs, reads the steps and points after them, and reads the
- * packs whose turn it is. The clock gives each pack its turn, so a restart does not begin with the first one again.
+ * Scrubs the continuous backup: finds missing and corrupt objects in the background. Each round lists the pack files,
+ * reads the steps and restore points after them, and reads the pack files that are due. Each pack file is due once in
+ * 30 days, at a time derived from its name and the wall clock, so a restart does not begin again with the first one.
  *
- * <p>Threading: one thread, except for {@link #findMissingStep}.
+ * <p>Confined to the maintenance thread, except for {@link #findMissingStep}.
  */
 final class BucketScrubber {
     static final Duration READING_PERIOD = Duration.ofDays(30);
 
     private static final Duration PAUSE = Duration.ofMinutes(10);
 
-    /** A backup without packs is read less often as it grows. */
+    /**
+     * The pause after a pass over the unpacked steps, per step read. A backup without pack files is thus read less
+     * often as it grows.
+     */
     private static final Duration PAUSE_PER_STEP = Duration.ofMillis(500);
 
-    /** Only a backup without packs has more steps. Listing all of those could take longer than a shutdown may. */
+    /**
+     * The most steps that {@link #findMissingStep} lists. Only a backup without pack files has more, and listing them
+     * all could exceed the shutdown timeout.
+     */
     private static final int LISTED_STEPS_MAX = 10_000;
 
     private static final int STEPS_AT_ONCE = 16;
@@ -42,45 +49,48 @@ final class BucketScrubber {
     private final BucketWriter writer;
     private final PackStore packs;
     private final InstantSource clock;
-    private final Countdown pause;
-    private final Countdown stepsPause;
-    private final Set<PackRange> unread = new LinkedHashSet<>();
+    private final Countdown untilNextRound;
+    private final Countdown untilStepsPass;
+    private final Set<PackRange> duePacks = new LinkedHashSet<>();
     private @Nullable Instant lastRound;
 
-    /** The packs of the last round. A former leader may add one later, with values that are erased by now. */
-    private Set<PackRange> seen = Set.of();
+    /**
+     * The pack files listed in the previous round. Any other one is checked at once, because a former leader may upload
+     * a pack file late, with values that have been erased since.
+     */
+    private Set<PackRange> previousPacks = Set.of();
 
-    /** How far the steps and points were read in this round; null before the first. */
-    private @Nullable Boundary read;
+    /** How far the current pass has read the unpacked steps and restore points; null between passes. */
+    private @Nullable Boundary progress;
 
     BucketScrubber(BucketObjects objects, BucketWriter writer, PackStore packs, InstantSource clock) {
         this.objects = objects;
         this.writer = writer;
         this.packs = packs;
         this.clock = clock;
-        this.pause = new Countdown(clock);
-        this.stepsPause = new Countdown(clock);
+        this.untilNextRound = new Countdown(clock);
+        this.untilStepsPass = new Countdown(clock);
     }
 
-    /** Begins a round if it is time, and returns whether it has. */
+    /** Begins a scrubbing round if one is due, and returns whether it was. */
     boolean beginRound() throws IOException {
-        if (!pause.hasEnded()) {
+        if (!untilNextRound.hasEnded()) {
             return false;
         }
         List<PackRange> live = packs.listRound().live();
         Instant now = clock.instant();
         Instant before = lastRound;
         if (before == null) {
-            unread.addAll(live.subList(Math.max(0, live.size() - PACKS_AT_START), live.size()));
+            duePacks.addAll(live.subList(Math.max(0, live.size() - PACKS_AT_START), live.size()));
         } else {
             live.stream()
                     .filter(range -> turns(range, now) != turns(range, before)
-                            || (!seen.contains(range) && !packs.isChecked(range)))
-                    .forEach(unread::add);
+                            || (!previousPacks.contains(range) && !packs.isChecked(range)))
+                    .forEach(duePacks::add);
         }
-        seen = Set.copyOf(live);
+        previousPacks = Set.copyOf(live);
         lastRound = now;
-        pause.start(PAUSE);
+        untilNextRound.start(PAUSE);
         return true;
     }
 
@@ -91,50 +101,53 @@ final class BucketScrubber {
 
     /** Reads a few objects, and returns whether there may be more to do. */
     boolean readSome(Point newest) throws IOException {
-        if (!unread.isEmpty()) {
-            PackRange range = unread.iterator().next();
-            // If it cannot be read, the others come before the next attempt.
-            unread.remove(range);
-            unread.add(range);
+        if (!duePacks.isEmpty()) {
+            PackRange range = duePacks.iterator().next();
+            // Move the pack file to the end of the queue, so that the others come first if the check throws.
+            duePacks.remove(range);
+            duePacks.add(range);
             if (packs.catalog().live().contains(range)) {
                 packs.check(range);
             }
-            unread.remove(range);
+            duePacks.remove(range);
             return true;
         }
-        Boundary packed = stepsPause.hasEnded() ? packs.end() : null;
+        Boundary packed = untilStepsPass.hasEnded() ? packs.end() : null;
         if (packed == null) {
             return false;
         }
-        Boundary at = read == null || read.steps() <= packed.steps() ? packed : read;
+        Boundary at = progress == null || progress.steps() <= packed.steps() ? packed : progress;
         try {
             for (long end = at.steps() + STEPS_AT_ONCE; at.points() <= newest.number(); at = readNext(at)) {
                 if (at.steps() >= end) {
-                    read = at;
+                    progress = at;
                     return true;
                 }
             }
-        } catch (CorruptionException damage) {
-            writer.reportDamage(damage.file() + ": " + damage.reason());
+        } catch (CorruptionException corruption) {
+            writer.reportDamage(corruption.file() + ": " + corruption.reason());
         }
-        read = null;
-        stepsPause.start(Collections.max(List.of(PAUSE, PAUSE_PER_STEP.multipliedBy(at.steps() - packed.steps()))));
+        progress = null;
+        untilStepsPass.start(Collections.max(List.of(PAUSE, PAUSE_PER_STEP.multipliedBy(at.steps() - packed.steps()))));
         return true;
     }
 
     /**
-     * Reads the steps at once if the oldest one after the packs is missing, as after a lifecycle rule or a deleted
-     * folder.
+     * Starts a pass over the unpacked steps at once if the oldest of them is missing, as after a lifecycle rule or a
+     * deleted folder.
      */
     void probeOldestStep(Point newest) throws IOException {
         long oldest = packs.catalog().end();
         if (oldest < newest.steps() && objects.nextStep(oldest) != oldest) {
-            read = null;
-            stepsPause.end();
+            progress = null;
+            untilStepsPass.end();
         }
     }
 
-    /** The name of the first step after the packs that a restore needs and a listing lacks, or null. */
+    /**
+     * Lists the steps after the pack files, and returns the name of the first one that a restore needs but that is
+     * missing. Returns null if none is missing.
+     */
     @Nullable
     String findMissingStep() throws IOException {
         PackCatalog catalog = new PackCatalog(objects);
@@ -150,11 +163,15 @@ final class BucketScrubber {
                 step++;
             }
         }
-        // A step is deleted only after its pack was written, so a second listing has that pack.
+        // A step is deleted only after its pack file is written, so if the step was packed meanwhile, a second listing
+        // shows that pack file.
         return step < end && new PackCatalog(objects).end() <= step ? BucketObjects.stepName(step) : null;
     }
 
-    /** Reads the next point, and one step if the point comes later. */
+    /**
+     * Checks the restore point after {@code at}, and the next step unless that point is already reached. Returns the
+     * boundary after what is now checked.
+     */
     private Boundary readNext(Boundary at) throws IOException {
         Point point = objects.point(at.points(), LENGTH_MAX);
         long steps = at.steps();

@@ -23,10 +23,11 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The time stamps in a continuous backup. A new one is an object of its own, and hundreds of these become a bundle. A
- * stamp that is lost or damaged is copied from the data directory again. An {@link Inventory} lists them.
+ * Maintains the RFC 3161 timestamps in a continuous backup. A new timestamp is uploaded as a separate ("loose") object,
+ * and hundreds of these are later combined into a bundle. A missing or corrupt timestamp is uploaded from the data
+ * directory again. An {@link Inventory} lists them all.
  *
- * <p>Threading: any thread.
+ * <p>Thread-safe.
  */
 final class BucketStamps {
     static final String BUNDLES = "stamps/";
@@ -34,27 +35,30 @@ final class BucketStamps {
     private static final int BUNDLE_STAMPS = 500;
     private static final int BUNDLE_BYTES = 4 << 20;
 
-    /** Stands for the size of a lost bundle, so that new stamps never make up for it. */
+    /**
+     * The timestamp count that the inventory records for a lost bundle. It is so large that new timestamps never make
+     * up for the loss.
+     */
     private static final long LOST = 9_999_999_999L;
 
     private final BucketObjects objects;
     private final BucketWriter writer;
     private final BucketPolicy policy;
-    private final Countdown readingPause;
+    private final Countdown untilReread;
 
-    /** The names in each bundle; none in a damaged one. */
+    /** Maps each bundle's name to the names of its timestamps, which are empty if the bundle is corrupt. */
     private final NavigableMap<String, Set<String>> bundles = new TreeMap<>();
 
-    /** The stamps that are in no bundle. */
+    /** The names of the timestamps in the bucket that are in no bundle. */
     private final SortedSet<String> loose = new TreeSet<>();
 
-    /** The checksums of those that were found intact. */
+    /** The checksums of the loose timestamps that were found intact, by name. */
     private final SortedMap<String, Long> intact = new TreeMap<>();
 
-    /** Those that are damaged, and that the data directory has intact. */
+    /** The loose timestamps that are corrupt in the bucket, but intact in the data directory. */
     private final Set<String> replaceable = new HashSet<>();
 
-    private BucketNote note = new BucketNote(BucketNote.INVENTORY, -1, "", null);
+    private BucketNote inventoryNote = new BucketNote(BucketNote.INVENTORY, -1, "", null);
 
     private final Set<String> bundled = new HashSet<>();
     private boolean listed;
@@ -63,10 +67,10 @@ final class BucketStamps {
         this.objects = objects;
         this.writer = writer;
         this.policy = policy;
-        this.readingPause = new Countdown(policy.clock());
+        this.untilReread = new Countdown(policy.clock());
     }
 
-    /** Makes the next call list the bucket again. */
+    /** Discards the cached listing, so that the next call lists the bucket again. */
     synchronized void forget() {
         listed = false;
     }
@@ -75,10 +79,10 @@ final class BucketStamps {
         if (listed) {
             return;
         }
-        if (readingPause.hasEnded()) {
+        if (untilReread.hasEnded()) {
             bundles.clear();
             intact.clear();
-            readingPause.start(BucketScrubber.READING_PERIOD);
+            untilReread.start(BucketScrubber.READING_PERIOD);
         }
         List<String> names = objects.names(BUNDLES, "", Integer.MAX_VALUE);
         bundles.keySet().retainAll(names);
@@ -94,7 +98,7 @@ final class BucketStamps {
         loose.addAll(TimeStampCopier.names(objects.bucket()));
         loose.removeIf(bundled::contains);
         intact.keySet().retainAll(loose);
-        note = BucketNote.read(objects, BucketNote.INVENTORY);
+        inventoryNote = BucketNote.read(objects, BucketNote.INVENTORY);
         listed = true;
     }
 
@@ -110,16 +114,16 @@ final class BucketStamps {
                 .toList();
     }
 
-    /** Copies the stamps of a data directory that the bucket lacks, and brings the inventory up to date. */
+    /** Uploads the data directory's timestamps that the bucket lacks, and updates the inventory. */
     synchronized void copy(Bucket directory) throws IOException {
         list();
-        Inventory before = Inventory.parse(note.text());
+        Inventory before = Inventory.parse(inventoryNote.text());
         for (String name : TimeStampCopier.names(directory)) {
             byte[] stamp = loose.contains(name) || bundled.contains(name)
                     ? null
                     : directory.get(name, TimeStampCopier.LENGTH_MAX);
             if (stamp != null && (!before.has(name) || isSound(name, stamp, before))) {
-                // If another member was first, its stamp stays.
+                // If another member has uploaded a timestamp with this name first, that one is kept.
                 if (objects.bucket()
                         .put(
                                 name,
@@ -134,37 +138,44 @@ final class BucketStamps {
         writeInventory(before, directory);
     }
 
-    /** Whether a stamp of the data directory may replace one in the bucket, which another member may have made. */
-    private static boolean isSound(String name, byte[] own, Inventory listed) {
-        return listed.accepts(name, own) || Inventory.isWellFormed(name, own);
+    /**
+     * Returns whether a timestamp in the data directory may replace the bucket's. Being well-formed suffices, because
+     * the listed checksum may be that of another member's timestamp.
+     */
+    private static boolean isSound(String name, byte[] own, Inventory inventory) {
+        return inventory.accepts(name, own) || Inventory.isWellFormed(name, own);
     }
 
-    private void checkLoose(Bucket directory, Inventory listed) throws IOException {
+    private void checkLoose(Bucket directory, Inventory inventory) throws IOException {
         replaceable.clear();
         for (String name : loose) {
             if (!intact.containsKey(name)) {
                 byte[] own = directory.get(name, TimeStampCopier.LENGTH_MAX);
                 byte[] stamp = readLoose(name);
-                if (stamp != null && listed.accepts(name, stamp, own)) {
+                if (stamp != null && inventory.accepts(name, stamp, own)) {
                     intact.put(name, Inventory.checksum(stamp));
-                } else if (own != null && isSound(name, own, listed)) {
+                } else if (own != null && isSound(name, own, inventory)) {
                     replaceable.add(name);
                 }
             }
         }
     }
 
-    /** A lost stamp stays in the inventory. So does a lost bundle, unless as many stamps were copied in its place. */
+    /**
+     * Updates the inventory. A lost timestamp stays listed, so that verification reports it. So does a lost bundle,
+     * unless as many timestamps have been uploaded again.
+     */
     private void writeInventory(Inventory before, Bucket directory) throws IOException {
         Inventory now = new Inventory(new TreeMap<>(intact));
         bundles.forEach((name, stamps) -> now.items().put(name, (long) stamps.size()));
         now.items().entrySet().removeIf(item -> item.getKey().startsWith(BUNDLES) && item.getValue() == 0);
-        int proved = bundled.size() + replaceable.size();
+        int accountedFor = bundled.size() + replaceable.size();
         for (String name : intact.keySet()) {
-            // A stamp that has only the right form may be the damaged one that the lost bundle had replaced.
-            proved += before.has(name) || directory.read(name, null, 0) != null ? 1 : 0;
+            // Count a timestamp only if the inventory or the data directory has it. One that is merely well-formed may
+            // be the corrupt object that the lost bundle had replaced.
+            accountedFor += before.has(name) || directory.read(name, null, 0) != null ? 1 : 0;
         }
-        boolean fewer = proved < before.stamps();
+        boolean fewer = accountedFor < before.stamps();
         before.items().forEach((name, number) -> {
             if (name.startsWith(BUNDLES) ? fewer : name.startsWith(Inventory.ANCHORS) && !bundled.contains(name)) {
                 now.items().putIfAbsent(name, name.startsWith(BUNDLES) ? LOST : number);
@@ -174,12 +185,13 @@ final class BucketStamps {
             now.items().put(BucketNote.MEMBERS, 0L);
         }
         listed = false;
-        note = note.update(objects, now.text());
+        inventoryNote = inventoryNote.update(objects, now.text());
         listed = true;
     }
 
     /**
-     * Writes a bundle if one is due, or deletes the stamps that bundles have. Returns whether there may be more to do.
+     * Writes a bundle if one is due, and otherwise deletes the loose objects of timestamps that are already bundled.
+     * Returns whether there may be more to do.
      */
     synchronized boolean bundle(Bucket directory) throws IOException {
         copy(directory);
@@ -209,7 +221,7 @@ final class BucketStamps {
         }
         writer.preparePack();
         SortedSet<String> taken = new TreeSet<>(bundles.keySet());
-        taken.addAll(Inventory.parse(note.text()).below(BUNDLES));
+        taken.addAll(Inventory.parse(inventoryNote.text()).below(BUNDLES));
         String name = BUNDLES + BucketObjects.path(taken.isEmpty() ? 0 : BucketObjects.number(taken.last()) + 1);
         objects.put(name, BucketFormat.seal(KIND, BucketFormat.PACKED, out), policy.until(policy.lock()));
         bundles.put(name, Set.copyOf(readBundle(name).keySet()));

@@ -34,29 +34,29 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the steps and restore points of a continuous backup. {@code ContinuousBackup} has the contract.
- *
+ * Uploads the steps and restore points of a continuous backup. The package comment describes the whole protocol.
  * <ol>
- * <li>Take a closed cut. Write its new blocks as steps, and after each step its erasable values.
- * <li>If an erasure in the steps explains each missing value, write a restore point.
- * <li>Hand the erasures of that point to {@link BucketEraser}. When they are done, write another point that says so.
- *   Thus the newest point never lacks a value without its erasure.
+ *   <li>Take a consistent cross-shard snapshot. Upload its new blocks as steps, each followed by its erasable values.
+ *   <li>If the steps contain an erasure entry for each value that they lack, write a restore point.
+ *   <li>Hand that point's erasures to {@link BucketEraser}, and record their completion in a later point. The newest
+ *       point thus has an erasure entry for every missing value.
  * </ol>
  *
- * <p>Crashes: all state is in the bucket. A writer reads what follows the newest point, and adds missing values. If
- * that is damaged, it writes those blocks again as new steps, and asks for a pack in place of both.
+ * <p>All durable state is in the bucket. After a crash or a failed request, the writer reads the steps after the newest
+ * restore point, and uploads any values that they lack. If those steps are corrupt, it uploads their blocks again as
+ * new steps, and requests a pack file that replaces both.
  *
- * <p>Threading: any thread. Methods that only report never wait for a request.
+ * <p>Thread-safe. Methods that only report state never wait for a request.
  */
 public final class BucketWriter {
     static final int STEP_BYTES = 4 << 20;
 
-    private static final int CUTS_MAX = 10;
+    private static final int SNAPSHOT_ATTEMPTS_MAX = 10;
 
-    /** A writer with nothing to upload lists the restore points this often, in case another writer has added one. */
-    private static final Duration WATCH_PAUSE = Duration.ofMinutes(1);
+    /** How often the writer lists the restore points, so that even an idle writer notices if another has added one. */
+    private static final Duration LISTING_INTERVAL = Duration.ofMinutes(1);
 
-    /** The bucket, whether or not it has a backup. Only beginning a backup needs that. */
+    /** The bucket without the check that the backup still exists. Used only where there may be no backup yet. */
     private final BucketObjects destination;
 
     private final BucketObjects objects;
@@ -64,49 +64,73 @@ public final class BucketWriter {
     private final BucketPolicy policy;
     private final BackupHost host;
     private final WriterLease lease;
-    private final Countdown watchPause;
+    private final Countdown untilListing;
 
-    /** Runs while packing is known to keep up. At all other times a new object gets the full lock. */
+    /**
+     * Runs while packing is known to keep up, so that objects that will be packed need only a short object lock.
+     * Otherwise they get the full lock duration.
+     */
     private final Countdown shortLocks;
 
     private final AtomicLong restarts = new AtomicLong();
     private final AtomicReference<@Nullable StepDamage> damage = new AtomicReference<>();
 
-    /** By shard: why its newest checkpoint lacks signatures. */
+    /** By shard: why the shard's newest checkpoint lacks signatures. */
     private final Map<Integer, String> unsigned = new ConcurrentSkipListMap<>();
 
     private boolean conditionalWritesTested;
 
-    /** Whether the bucket ends where the following fields say. A failed write may have happened or not. */
-    private volatile boolean sure;
+    /**
+     * Whether the following fields describe the end of the backup. False after a failed write, whose outcome is
+     * unknown, and whenever another writer may have been active.
+     */
+    private volatile boolean endKnown;
 
-    private volatile @Nullable Point point;
-    private long points;
-    private long steps;
+    private volatile @Nullable Point newestPoint;
+    private long nextPointNumber;
+    private long nextStepNumber;
     private List<End> ends;
     private int version = BucketFormat.PLAIN;
 
-    /** Whether this writer has asked for the signatures of the newest point. */
-    private boolean signed;
+    /**
+     * Whether this writer has requested signatures for the newest restore point. False for a point that was read from
+     * the bucket.
+     */
+    private boolean signaturesRequested;
 
     private List<BucketErasures> erasures = List.of();
     private @Nullable ErasureBatch batch;
-    private long postponed;
+    private long postponedErasures;
 
-    /** The number of steps whose erasures have reached the bucket, and the number of their entries. */
+    /**
+     * The number of leading steps whose erasures have been carried out in the backup. {@link #erasedEntries} is each
+     * shard's entry count after those steps.
+     */
     private long erasedSteps;
 
     private List<Long> erasedEntries = List.of();
     private volatile List<Long> erasedBelow = List.of();
     private volatile long erasuresLeft;
 
-    /** The erased values that the bucket may still have at a point, by shard. The eraser owns the sets. */
+    /**
+     * The erasures that are still to be carried out at a restore point.
+     *
+     * @param shards by shard, the sequences of the erased values that the backup may still contain.
+     *     {@link BucketEraser} modifies these sets
+     * @param size the number of those values, including the postponed ones of earlier batches
+     */
     record ErasureBatch(Point point, List<SequenceSet> shards, long size) {}
 
-    /** Says that packs must replace the first {@code steps} steps and their points. */
+    /**
+     * A request for repair: pack files must replace the first {@code nextStepNumber} steps and their restore points.
+     */
     record StepDamage(long steps, String reason) {}
 
-    /** @param objects the result of {@link BucketObjects#whileBackupExists} for {@code destination} */
+    /**
+     * Creates a writer, and sends no request yet.
+     *
+     * @param objects the result of {@link BucketObjects#whileBackupExists} for {@code destination}
+     */
     public BucketWriter(
             BucketObjects destination,
             BucketObjects objects,
@@ -119,12 +143,17 @@ public final class BucketWriter {
         this.policy = policy;
         this.host = host;
         this.lease = new WriterLease(objects, host, policy);
-        this.watchPause = new Countdown(policy.clock());
+        this.untilListing = new Countdown(policy.clock());
         this.shortLocks = new Countdown(policy.clock());
         this.ends = Boundary.first(ledgers.count()).ends();
     }
 
-    /** As {@code ContinuousBackup.copy}. */
+    /**
+     * Takes a cross-shard snapshot, uploads the blocks that the backup lacks, and writes a restore point.
+     *
+     * @return false if no restore point could be written, because a value was erased after the snapshot. A later call
+     *     includes that erasure
+     */
     public synchronized boolean copy() throws IOException {
         watch();
         List<Long> cut = ledgers.cut();
@@ -134,8 +163,8 @@ public final class BucketWriter {
         }
         ledgers.requireReached(ends, cut);
         StepDamage found = damage.get();
-        // A pack needs at least one step, so a repair may need an empty one.
-        while (!SourceLedgers.reaches(ends, cut) || (found != null && steps < found.steps)) {
+        // A pack file covers at least one step, so a repair may need an empty step.
+        while (!SourceLedgers.reaches(ends, cut) || (found != null && nextStepNumber < found.steps)) {
             renewLease();
             writeStep(ledgers.read(ends, cut, STEP_BYTES));
         }
@@ -146,42 +175,45 @@ public final class BucketWriter {
         return true;
     }
 
-    /** As {@code ContinuousBackup.watch}. */
+    /**
+     * Does the periodic checks that are due: renews the lease, and looks for a newer restore point of another writer.
+     * If the end of the backup is uncertain, reads it again and acquires the lease.
+     */
     public synchronized void watch() throws IOException {
-        if (sure && lease.isDue()) {
+        if (endKnown && lease.isDue()) {
             keepLease();
         }
-        boolean listingDue = watchPause.hasEnded();
+        boolean listingDue = untilListing.hasEnded();
         // If a renewal is still due, the lease object is gone, and perhaps the whole backup with it.
-        if (!sure || lease.isDue() || (listingDue && (objects.lastPoint() != points - 1 || !hasPoint()))) {
+        if (!endKnown || lease.isDue() || (listingDue && (objects.lastPoint() != nextPointNumber - 1 || !hasPoint()))) {
             readBucket();
         }
         if (listingDue) {
-            watchPause.start(WATCH_PAUSE);
+            untilListing.start(LISTING_INTERVAL);
         }
     }
 
     private void renewLease() throws IOException {
         try {
             lease.renew();
-        } catch (BackupInUseException overtaken) {
-            sure = false;
-            throw overtaken;
+        } catch (BackupInUseException leaseLost) {
+            endKnown = false;
+            throw leaseLost;
         }
     }
 
-    /** As {@code ContinuousBackup.keepLease}. It waits for no upload. */
+    /** Renews the lease if this writer holds it and renewal is due. Does not wait for a running upload. */
     public void keepLease() throws IOException {
         try {
             lease.keep();
-        } catch (BackupInUseException overtaken) {
-            sure = false; // That ends the maintenance, and the next upload reports the reason.
+        } catch (BackupInUseException leaseLost) {
+            endKnown = false; // This suspends the maintenance, and the next upload reports the reason.
         }
     }
 
     private boolean hasPoint() throws IOException {
-        Point known = point;
-        return known == null || known.steps() < steps || isStored(known);
+        Point known = newestPoint;
+        return known == null || known.steps() < nextStepNumber || isStored(known);
     }
 
     private boolean isStored(Point known) throws IOException {
@@ -189,14 +221,16 @@ public final class BucketWriter {
     }
 
     private void writeStep(Slice slice) throws IOException {
-        Step step = new Step(steps, slice.blocks(), slice.bytes());
+        Step step = new Step(nextStepNumber, slice.blocks(), slice.bytes());
         try {
-            objects.put(BucketObjects.stepName(steps), BucketFormat.encode(step), lockedUntil(policy.stepLock()));
+            objects.put(
+                    BucketObjects.stepName(nextStepNumber), BucketFormat.encode(step), lockedUntil(policy.stepLock()));
             for (int shard = 0; shard < ledgers.count(); shard++) {
                 if (step.hasErasable(shard)) {
                     String stem =
                             BucketObjects.valuesStem(shard, step.end(shard).entries());
-                    // The values of a lost step may have this name.
+                    // During a repair, the values of a lost step may already have this name, so use the next
+                    // generation.
                     String taken = damage.get() == null ? null : objects.newestName(stem);
                     objects.putValues(
                             BucketObjects.nextName(stem, taken),
@@ -205,8 +239,8 @@ public final class BucketWriter {
             }
             add(step, slice.values(), slice.ends());
         } finally {
-            if (steps == step.number()) {
-                sure = false;
+            if (nextStepNumber == step.number()) {
+                endKnown = false;
             }
         }
     }
@@ -216,15 +250,18 @@ public final class BucketWriter {
             erasures.get(shard).add(step.shards().get(shard), values.get(shard));
         }
         ends = after;
-        steps++;
+        nextStepNumber++;
         countErasures();
     }
 
-    /** Writes nothing if the newest point says the same. */
+    /**
+     * Signs the uploaded blocks, and writes a restore point for them. Writes nothing if the newest point already has
+     * the same content.
+     */
     private void writePoint() throws IOException {
-        Point before = point;
+        Point before = newestPoint;
         if (erasuresLeft == 0) {
-            erasedSteps = steps;
+            erasedSteps = nextStepNumber;
             erasedEntries = ends.stream().map(End::entries).toList();
         }
         List<Shard> parts = new ArrayList<>();
@@ -233,44 +270,51 @@ public final class BucketWriter {
                     before == null ? null : before.shards().get(shard).checkpoint();
             parts.add(new Shard(ends.get(shard), erasedEntries.get(shard), sign(shard, older)));
         }
-        signed = true;
+        signaturesRequested = true;
         if (before == null
-                || before.steps() < steps
+                || before.steps() < nextStepNumber
                 || before.version() < version
                 || !before.shards().equals(parts)) {
-            Point next = new Point(version, points, steps, erasedSteps, parts);
+            Point next = new Point(version, nextPointNumber, nextStepNumber, erasedSteps, parts);
             try {
-                objects.put(BucketObjects.pointName(points), BucketFormat.encode(next), lockedUntil(policy.stepLock()));
-                // In a bucket that was emptied during this upload, the new objects alone would look like a backup.
+                objects.put(
+                        BucketObjects.pointName(nextPointNumber),
+                        BucketFormat.encode(next),
+                        lockedUntil(policy.stepLock()));
+                // Check that the previous point still exists. If the bucket was emptied during this upload, the new
+                // objects alone would look like a backup.
                 if (before != null && damage.get() == null && !isStored(before)) {
                     reportDamage(BucketObjects.pointName(before.number()) + " is missing or damaged");
                 }
-                point = next;
-                points++;
+                newestPoint = next;
+                nextPointNumber++;
             } finally {
-                if (points == next.number()) {
-                    sure = false;
+                if (nextPointNumber == next.number()) {
+                    endKnown = false;
                 }
             }
         }
         erasedBelow = erasedEntries;
     }
 
-    /** A key that is out of order must not stop the backup. Missing signatures are asked for with each copy. */
+    /**
+     * Returns the checkpoint for a shard in the next restore point, or {@code older} if none can be signed: an
+     * unavailable signing key must not stop the backup. Missing signatures are requested again at each upload.
+     */
     private @Nullable Checkpoint sign(int shard, @Nullable Checkpoint older) throws IOException {
         long blocks = ends.get(shard).blocks();
         Checkpoint same = older != null && older.treeSize() == blocks ? older : null;
-        if (same != null && signed && !unsigned.containsKey(shard)) {
+        if (same != null && signaturesRequested && !unsigned.containsKey(shard)) {
             return same;
         }
-        BackupSource.Signed answer = ledgers.shards().get(shard).sign(blocks);
-        if (answer.notSigned().isEmpty()) {
+        BackupSource.Signed response = ledgers.shards().get(shard).sign(blocks);
+        if (response.notSigned().isEmpty()) {
             unsigned.remove(shard);
         } else {
-            unsigned.put(shard, ledgers.label(shard) + ": " + answer.notSigned());
+            unsigned.put(shard, ledgers.label(shard) + ": " + response.notSigned());
         }
         try {
-            String note = answer.note();
+            String note = response.note();
             Checkpoint fresh = note == null ? null : Checkpoint.parse(note);
             if (fresh == null || fresh.treeSize() != blocks) {
                 return older;
@@ -281,67 +325,80 @@ public final class BucketWriter {
         }
     }
 
-    /** Why the newest restore point lacks signatures, or null. */
+    /** Returns why the newest restore point lacks signatures, or null if it has them all. */
     public @Nullable String unsigned() {
         return unsigned.values().stream().findFirst().orElse(null);
     }
 
-    /** As {@code ContinuousBackup.release}. */
+    /** Releases the lease, so that another writer can begin at once. */
     public synchronized void release() throws IOException {
-        sure = false;
+        endKnown = false;
         lease.release();
     }
 
     // ---- Erasures
 
     /**
-     * The erasures to carry out, or null. It is the same batch until it is finished, or the writer has started again.
+     * Returns the erasures to carry out, or null if there are none or the end of the backup is uncertain. Returns the
+     * same batch until it is finished, or this writer adopts another writer's restore point.
      *
-     * @param retry whether postponed erasures alone are reason enough for a batch
+     * @param retry whether to begin a batch even if only postponed erasures remain
      */
     synchronized @Nullable ErasureBatch erasureBatch(boolean retry) {
         Point newest = newest();
-        if (newest != null && batch == null && newest.steps() == steps && erasuresLeft > (retry ? 0 : postponed)) {
-            postponed = 0;
+        if (newest != null
+                && batch == null
+                && newest.steps() == nextStepNumber
+                && erasuresLeft > (retry ? 0 : postponedErasures)) {
+            postponedErasures = 0;
             batch = new ErasureBatch(
                     newest, erasures.stream().map(shard -> shard.kept().drain()).toList(), erasuresLeft);
         }
         return newest == null ? null : batch;
     }
 
-    /** @param complete false if some objects may still have its values. They then count until a batch is complete */
+    /**
+     * Ends an erasure batch and, if it is complete, records that in the next restore point. Ignores a batch that is no
+     * longer current.
+     *
+     * @param complete false if archived objects may still contain the batch's values. Its erasures then stay pending
+     *     until a later batch is complete
+     */
     synchronized void finish(ErasureBatch done, boolean complete) throws IOException {
         if (done.equals(batch) && !complete) {
             batch = null;
-            postponed = done.size;
+            postponedErasures = done.size;
         } else if (done.equals(batch)) {
             batch = null;
             erasedSteps = done.point.steps();
             erasedEntries = done.point.ends().stream().map(End::entries).toList();
             countErasures();
             Point newest = newest();
-            if (newest != null && newest.steps() == steps) {
+            if (newest != null && newest.steps() == nextStepNumber) {
                 writePoint();
             }
         }
     }
 
     private void countErasures() {
-        erasuresLeft = (batch == null ? postponed : batch.size)
+        erasuresLeft = (batch == null ? postponedErasures : batch.size)
                 + erasures.stream().mapToLong(shard -> shard.kept().size()).sum();
     }
 
-    /** As {@code ContinuousBackup.erasuresLeft}. */
+    /** Returns the number of erased values that the backup may still contain. */
     public long erasuresLeft() {
         return erasuresLeft;
     }
 
-    /** As {@code ContinuousBackup.erasedBelow}. */
+    /**
+     * Returns, by shard, the sequence below which all erasure entries have been carried out in the backup. Empty if
+     * that is not known.
+     */
     public List<Long> erasedBelow() {
         return erasedBelow;
     }
 
-    /** As {@code ContinuousBackup.restorableBlocks}. */
+    /** Returns each shard's block count at the newest restore point, or an empty list if that point is not known. */
     public List<Long> restorableBlocks() {
         Point newest = newest();
         return newest == null ? List.of() : SourceLedgers.sizes(newest.ends());
@@ -349,25 +406,32 @@ public final class BucketWriter {
 
     // ---- Packs
 
-    /** The newest restore point, or null while it is not certain that this writer may change the bucket. */
+    /**
+     * Returns the newest restore point. Returns null if there is none, or while it is uncertain whether this writer may
+     * modify the bucket.
+     */
     @Nullable
     Point newest() {
-        return sure ? point : null;
+        return endKnown ? newestPoint : null;
     }
 
-    /** Changes when another writer may have been at work. */
+    /**
+     * Returns how often this writer has read the end of the backup anew. A change means that another writer, or a
+     * failed request, may have modified the bucket.
+     */
     long restarts() {
         return restarts.get();
     }
 
     /**
-     * Comes between reading a pack from the ledgers and writing it. The newest point then explains every value that the
-     * pack lacks, and keeps older releases out.
+     * Writes a restore point for the current ledgers. Call it between building a pack file and uploading it. The newest
+     * point then has an erasure entry for every value that the pack file lacks, and a format version that releases
+     * without pack files reject.
      */
     synchronized void preparePack() throws IOException {
         version = BucketFormat.PACKED;
         for (int cuts = 1; !copy(); cuts++) {
-            if (cuts == CUTS_MAX) {
+            if (cuts == SNAPSHOT_ATTEMPTS_MAX) {
                 throw new IOException("values are erased faster than a restore point can be written");
             }
         }
@@ -381,7 +445,10 @@ public final class BucketWriter {
         return !shortLocks.hasEnded();
     }
 
-    /** The end of the lock of an object that a pack will replace. */
+    /**
+     * Returns the lock expiry for a new object that a pack file or a bundle will replace, or null for no lock. Uses
+     * {@code shortLock} while packing keeps up, and otherwise the full duration.
+     */
     @Nullable
     Instant lockedUntil(Duration shortLock) {
         return policy.until(hasShortLocks() ? shortLock : policy.lock());
@@ -392,30 +459,42 @@ public final class BucketWriter {
         return damage.get();
     }
 
-    /** Asks for packs in place of all steps and points so far. */
+    /**
+     * Reports a missing or corrupt step or restore point, and thereby requests pack files that replace all steps and
+     * points so far.
+     */
     synchronized void reportDamage(String reason) {
-        damage.set(new StepDamage(steps + 1, reason));
+        damage.set(new StepDamage(nextStepNumber + 1, reason));
     }
 
     void repaired(StepDamage found) {
         damage.compareAndSet(found, null);
     }
 
-    // ---- Finding the end of the bucket
+    // ---- Recovery: finding the end of the backup
 
-    /** As {@code ContinuousBackup.forget}. */
+    /**
+     * Marks the end of the backup as uncertain and stops renewing the lease, because another member may write next. The
+     * next upload reads the bucket again.
+     */
     public void forget() {
-        sure = false;
+        endKnown = false;
         lease.forget();
     }
 
-    /** As {@code ContinuousBackup.requireKey}. */
+    /**
+     * Throws if the backup's encryption key is missing or wrong, judging by the marker object and the newest restore
+     * point. Writes nothing.
+     */
     public void requireKey() throws IOException {
         new BucketMark(destination).requireKey();
         destination.intactPointBelow(Long.MAX_VALUE);
     }
 
-    /** As {@code ContinuousBackup.follow}. */
+    /**
+     * Updates {@link #erasedBelow()} from the newest restore point, on a member that does not write the backup. Writes
+     * nothing.
+     */
     public void follow() throws IOException {
         Point newest = destination.intactPointBelow(Long.MAX_VALUE);
         if (newest != null) {
@@ -424,10 +503,13 @@ public final class BucketWriter {
         }
     }
 
-    /** Learns what this writer or another one has written, and what is lost. */
+    /**
+     * Recovers this writer's state from the bucket: finds what this or another writer has uploaded, reports missing
+     * objects for repair, and acquires the lease. Begins a new backup if the bucket has none.
+     */
     private void readBucket() throws IOException {
-        sure = false;
-        Point known = point;
+        endKnown = false;
+        Point known = newestPoint;
         if (!destination.isBackup()) {
             beginBackup(known);
         }
@@ -439,28 +521,28 @@ public final class BucketWriter {
         if (known == null ? erasures.isEmpty() || newest != null : newest != null && newest.number() > known.number()) {
             startAt(newest);
         } else if (newest != null && !newest.equals(known)) {
-            // The backup of another database may have taken the place of this one. A repair would destroy it.
+            // Another database's backup may have replaced this one, and a repair would destroy it.
             ledgers.requireOurs(newest.ends());
         }
-        points = Math.max(points, last + 1);
+        nextPointNumber = Math.max(nextPointNumber, last + 1);
 
         readSteps();
-        if (packs.end() > steps) {
+        if (packs.end() > nextStepNumber) {
             PackHeader header = packs.header(packs.all().iterator().next());
             if (header != null) {
                 ledgers.requireOurs(header.end().ends());
             }
-            steps = packs.end();
+            nextStepNumber = packs.end();
             reportDamage("the restore points after its last pack are lost");
         }
-        Point current = point;
-        if (points > (current == null ? 0 : current.number() + 1) || !hasPoint()) {
-            reportDamage(BucketObjects.pointName(points - 1) + " is missing or damaged");
+        Point current = newestPoint;
+        if (nextPointNumber > (current == null ? 0 : current.number() + 1) || !hasPoint()) {
+            reportDamage(BucketObjects.pointName(nextPointNumber - 1) + " is missing or damaged");
         }
         for (int shard = 0; shard < ledgers.count(); shard++) {
             String after = BucketObjects.valuesStem(shard, ends.get(shard).entries() + 1);
             for (String name : objects.names(BucketObjects.valuesOf(shard), after, 1)) {
-                if (objects.nextStep(steps) != steps) {
+                if (objects.nextStep(nextStepNumber) != nextStepNumber) {
                     reportDamage("the step of " + name + " is missing or damaged");
                 }
             }
@@ -471,7 +553,7 @@ public final class BucketWriter {
         }
         lease.renew();
         restarts.incrementAndGet();
-        sure = true;
+        endKnown = true;
     }
 
     private void beginBackup(@Nullable Point known) throws IOException {
@@ -479,9 +561,9 @@ public final class BucketWriter {
             throw new BackupMissingException(objects.url());
         }
         host.beforeNewBackup();
-        String unfit = destination.bucket().selfTest(BucketObjects.VALUES);
-        if (unfit != null) {
-            throw new BackupRefusedException(unfit);
+        String selfTestFailure = destination.bucket().selfTest(BucketObjects.VALUES);
+        if (selfTestFailure != null) {
+            throw new BackupRefusedException(selfTestFailure);
         }
         String forbidden = host.takeoverForbidden();
         if (forbidden != null) {
@@ -490,11 +572,14 @@ public final class BucketWriter {
         new BucketMark(destination).claim();
     }
 
-    /** The erasures that a point has not carried out come from the ledgers, because its steps may be packed or lost. */
+    /**
+     * Resets this writer's state to a restore point, or to an empty backup if {@code newest} is null. The point's
+     * pending erasures are read from the ledgers, because its steps may be packed or lost.
+     */
     private void startAt(@Nullable Point newest) throws IOException {
         Boundary start = newest == null ? Boundary.first(ledgers.count()) : Boundary.after(newest);
         ledgers.requireOurs(start.ends());
-        List<BucketErasures> open =
+        List<BucketErasures> pendingErasures =
                 Stream.generate(BucketErasures::new).limit(ledgers.count()).toList();
         List<End> read = new ArrayList<>();
         for (int shard = 0; shard < ledgers.count(); shard++) {
@@ -505,27 +590,27 @@ public final class BucketWriter {
         while (!End.isWithin(start.ends(), read)) {
             Slice slice = ledgers.read(read, SourceLedgers.sizes(start.ends()), STEP_BYTES);
             for (int shard = 0; shard < ledgers.count(); shard++) {
-                open.get(shard).add(slice.blocks().get(shard), null);
+                pendingErasures.get(shard).add(slice.blocks().get(shard), null);
             }
             read = slice.ends();
         }
-        point = newest;
-        points = start.points();
-        steps = start.steps();
+        newestPoint = newest;
+        nextPointNumber = start.points();
+        nextStepNumber = start.steps();
         ends = start.ends();
         version = Math.max(version, newest == null ? 0 : newest.version());
-        signed = false;
-        erasures = open;
+        signaturesRequested = false;
+        erasures = pendingErasures;
         batch = null;
-        postponed = 0;
+        postponedErasures = 0;
         erasedSteps = newest == null ? 0 : newest.erasedSteps();
         erasedEntries = erased;
         countErasures();
     }
 
-    /** Reads the steps that no point covers yet. */
+    /** Reads and adopts the steps after those known to this writer, which no restore point covers yet. */
     private void readSteps() throws IOException {
-        for (long next; (next = objects.nextStep(steps)) != Long.MAX_VALUE; ) {
+        for (long next; (next = objects.nextStep(nextStepNumber)) != Long.MAX_VALUE; ) {
             long number = next;
             Step step = BucketObjects.ifIntact(() -> objects.step(number, LENGTH_MAX));
             if (step != null) {
@@ -533,18 +618,21 @@ public final class BucketWriter {
                         .mapToObj(step::end)
                         .toList());
             }
-            List<End> after = step == null || number > steps ? null : step.endsAfter(ends);
+            List<End> after = step == null || number > nextStepNumber ? null : step.endsAfter(ends);
             if (step != null && after != null) {
                 add(step, completeValues(step, after), after);
             } else {
-                String first = BucketObjects.stepName(steps);
-                steps = number + 1;
+                String first = BucketObjects.stepName(nextStepNumber);
+                nextStepNumber = number + 1;
                 reportDamage(first + " or a step before it is missing or damaged");
             }
         }
     }
 
-    /** Returns the values of the next step, and writes them if its writer did not get that far. */
+    /**
+     * Returns the erasable values of an adopted step, by shard. Uploads them from the ledgers if they are missing or
+     * corrupt, as after a crash between a step and its values.
+     */
     private List<Values> completeValues(Step step, List<End> after) throws IOException {
         List<Values> all = new ArrayList<>();
         for (int shard = 0; shard < ledgers.count(); shard++) {
@@ -552,7 +640,8 @@ public final class BucketWriter {
                 all.add(objects.values(step, shard, LENGTH_MAX));
             } catch (CorruptionException missingOrDamaged) {
                 String stem = BucketObjects.valuesStem(shard, after.get(shard).entries());
-                // The name comes first. If another writer erases a value meanwhile, it takes this name or a higher one.
+                // Choose the name before reading the ledger. If another writer erases a value meanwhile, it uses this
+                // generation or a higher one, so this outdated object cannot win.
                 String name = BucketObjects.nextName(stem, objects.newestName(stem));
                 Values own = ledgers.read(ends, SourceLedgers.sizes(after), Integer.MAX_VALUE)
                         .values()

@@ -15,13 +15,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The blocks of a backup copy after the end that its description names. They have one of two causes. An update has
- * broken off, and the original has them too. Or somebody has used the copy as a database, and they exist nowhere else.
+ * Finds the blocks in a snapshot backup after the end that its description file records. They have one of two causes.
+ * Either an update of the backup was interrupted, and the original database has them too. Or the backup was used as a
+ * database, and they exist nowhere else.
  *
- * <p>The directory {@code tree/} tells these apart. Every release creates it durably when it opens a database for
- * writing, and the backup of a single ledger never does.
+ * <p>The directory {@code tree/} distinguishes the two cases. Every release creates it durably when it opens a database
+ * for writing, and the backup of a single ledger never does.
  *
- * <p>Threading: one thread, which has locked the copy.
+ * <p>Not thread-safe. The caller must hold the backup directory's lock.
  */
 public final class CopyTail {
     private static final Logger LOG = LoggerFactory.getLogger(CopyTail.class);
@@ -36,14 +37,17 @@ public final class CopyTail {
         this.fileSystem = options.environment().fileSystem();
     }
 
-    /** The end of the blocks that a writer may have acknowledged in the copy; genesis if no writer has opened it. */
+    /**
+     * Returns the end of the backup's ledger if the backup has been opened for writing, and so may have acknowledged
+     * writes. Otherwise returns genesis.
+     */
     public LedgerPoint writtenEnd() throws IOException {
         return fileSystem.exists(copy.tree()) ? end() : Ledger.GENESIS;
     }
 
     /**
-     * The end of the copy's ledger. The record of a clean close knows it also behind damage, and a scan also after a
-     * crash.
+     * Returns the end of the backup's ledger: the later of the end recorded at a clean close, which also lies beyond
+     * any corruption, and the end found by a scan, which also works after a crash.
      */
     public LedgerPoint end() throws IOException {
         LedgerPoint end = Ledger.GENESIS;
@@ -67,8 +71,8 @@ public final class CopyTail {
     }
 
     /**
-     * Forgets that a writer has opened the copy. Otherwise the blocks of an interrupted update would count as its
-     * writes.
+     * Deletes {@code tree/}, the sign that the backup has been opened for writing. Otherwise the blocks of an
+     * interrupted update would be mistaken for writes to the backup.
      */
     void forgetWriter() throws IOException {
         if (fileSystem.exists(copy.tree())) {

@@ -5,16 +5,16 @@ import java.time.Instant;
 import java.time.InstantSource;
 
 /**
- * A period of time on a clock. It also ends if the clock is set back to before its start.
+ * A timer that callers poll. It also expires if the clock is set back to before the timer's start.
  *
- * <p>Threading: any thread.
+ * <p>Thread-safe.
  */
 final class Countdown {
     private final InstantSource clock;
     private Instant start = Instant.EPOCH;
     private Instant end = Instant.EPOCH;
 
-    /** Creates one that has ended. */
+    /** Creates a countdown that has already expired. */
     Countdown(InstantSource clock) {
         this.clock = clock;
     }

@@ -19,25 +19,28 @@ import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
- * Writes a backup of all shards at one closed cut.
- *
+ * Writes a snapshot backup of all shards at one consistent cross-shard snapshot (a "cut").
  * <ol>
- *   <li>Take a cut, and check that each shard continues what the directory has of it.
+ *   <li>Take a cut, and check that each shard extends the blocks that the directory already has.
  *   <li>Extend the copy of each shard to the cut ({@link ShardCopy}).
- *   <li>A value that was erased after the cut is missing, and the copy lacks the entry that explains why. Then repeat
+ *   <li>If a value was erased after the cut, the copy lacks both the value and its erasure entry. In that case, repeat
  *       step 2 with a new cut.
- *   <li>Replace {@code CUT} ({@link BackupFormat}). This completes the backup for all shards at once.
+ *   <li>Replace the description file {@code CUT} ({@link BackupFormat}). This is the commit point for all shards.
  * </ol>
  *
- * <p>Crashes: the copies only grow, and a restore ignores what follows the cut in {@code CUT}. The next run uses it.
+ * <p>A crash leaves the previous backup valid: the copies only grow, and a restore ignores the blocks after the cut in
+ * {@code CUT}. The next run reuses those blocks.
  *
- * <p>Threading: one thread.
+ * <p>Not thread-safe.
  */
 public final class CutBackup {
     private static final String LOCK = "LOCK";
     private static final int CUTS_MAX = 100;
 
-    /** A replica that has just moved may have a key that is newer than the cut. It can sign a later one. */
+    /**
+     * How many cross-shard snapshots are tried before an unsigned one is accepted. A replica that has just moved may
+     * have a key that is newer than the snapshot, and can sign only a later one.
+     */
     private static final int UNSIGNED_CUTS_MAX = 3;
 
     private final Path target;
@@ -45,7 +48,12 @@ public final class CutBackup {
     private final FileSystem fileSystem;
     private final List<BackupSource> sources;
 
-    /** @param target an absolute path */
+    /**
+     * Prepares a backup.
+     *
+     * @param target the backup directory, as an absolute path
+     * @param sources one source for each shard
+     */
     public CutBackup(Path target, Options options, List<BackupSource> sources) {
         this.target = target;
         this.options = options;
@@ -53,7 +61,7 @@ public final class CutBackup {
         this.sources = sources;
     }
 
-    /** As {@code ShardBackups.write}. */
+    /** Creates a backup of all shards in the target directory, or updates the backup that is there. */
     public BackupReport run(BackupSource.Cuts cuts) throws IOException {
         checkTarget();
         fileSystem.createDirectories(target);
@@ -75,7 +83,10 @@ public final class CutBackup {
         }
     }
 
-    /** Adds the files that a data directory has beside its ledgers to what {@link #run} has written. */
+    /**
+     * Adds a data directory's other files to the backup that {@link #run} has written: the member list, the records of
+     * continuous backups, the pending recording gaps and the timestamps.
+     */
     public void addMemberFiles(Path dataDirectory, BackupReport written) throws IOException {
         MemberList.copy(fileSystem, dataDirectory, target.resolve(ShardCopy.name(0)));
         new FormerBackups(fileSystem, dataDirectory).passOn(target.resolve(ShardCopy.name(0)));
@@ -123,7 +134,10 @@ public final class CutBackup {
         return copies;
     }
 
-    /** Returns whether the copies explain every value that they lack, and are signed if they must be. */
+    /**
+     * Extends each shard's copy to the cut, given as block heights. Returns whether the copies have an erasure entry
+     * for each missing value and, if {@code mustSign} is set, are signed.
+     */
     private static boolean extend(List<ShardCopy> copies, List<Long> cut, boolean mustSign) throws IOException {
         for (int shard = 0; shard < copies.size(); shard++) {
             copies.get(shard).extend(cut.get(shard) + 1);

@@ -13,10 +13,11 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lists the files of a backup that no block vouches for, so that their loss or damage shows. Its text has a name and a
- * number on each line.
+ * Lists the files of a backup that no block references, so that their loss or corruption can be detected. Its text form
+ * has a name and a number on each line.
  *
- * @param items for a time stamp its checksum, for a bundle the number of its stamps, and for the list of members 0
+ * @param items maps a timestamp's name to its CRC32C, a bundle's name to its timestamp count, and the member list's
+ *     name to 0
  */
 record Inventory(SortedMap<String, Long> items) {
     static final String ANCHORS = "anchors/";
@@ -43,7 +44,7 @@ record Inventory(SortedMap<String, Long> items) {
         return items.subMap(prefix, prefix + Character.MAX_VALUE).keySet();
     }
 
-    /** How many stamps it stands for. */
+    /** Returns the number of timestamps listed, including those in bundles. */
     long stamps() {
         return items.entrySet().stream()
                 .mapToLong(item -> item.getKey().startsWith(ANCHORS) ? 1 : item.getValue())
@@ -55,22 +56,26 @@ record Inventory(SortedMap<String, Long> items) {
     }
 
     /**
-     * Whether a stamp has its checksum. An older release has listed none, so only the form of its stamps can be
-     * checked.
+     * Returns whether a timestamp matches its listed checksum. For an unlisted timestamp, such as one backed up by an
+     * older release, only the format is checked.
      */
     boolean accepts(String name, byte[] stamp) {
         Long listed = items.get(name);
         return listed == null ? isWellFormed(name, stamp) : listed == checksum(stamp);
     }
 
-    /** As {@link #accepts}. A stamp that is not listed is also compared with that of the database, if there is one. */
+    /**
+     * Returns whether a backed-up timestamp is intact. A listed one must match its checksum. An unlisted one is also
+     * compared with the database's own copy, if {@code own} is not null: if they differ, it is accepted only if it
+     * alone is well-formed.
+     */
     boolean accepts(String name, byte[] stamp, byte @Nullable [] own) {
         return has(name) || own == null
                 ? accepts(name, stamp)
                 : Arrays.equals(own, stamp) || (accepts(name, stamp) && !accepts(name, own));
     }
 
-    /** Whether a stamp ends with a checkpoint of the ledger and the size in its name. */
+    /** Returns whether a timestamp file ends with a checkpoint whose ledger id and tree size match the file's name. */
     static boolean isWellFormed(String name, byte[] stamp) {
         String text = new String(stamp, UTF_8);
         try {

@@ -4,12 +4,13 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The writer that the note of a lease names. Releases up to 0.5.0 write only the name. They take any longer text for
- * the name of another server, and so respect it.
+ * The content of the lease object, which identifies the writer of a continuous backup. Releases up to 0.5.0 write only
+ * the name. They read any longer string as another server's name, and so respect the lease.
  *
- * @param name of the server or cluster; empty once the lease is released
- * @param token of its process; empty in the note of an older release or a mixed cluster
- * @param slow whether it renews only once a minute, as every writer without a token does
+ * @param name the name of the server or cluster; empty once the lease is released
+ * @param token the random token of the holding process; empty if the holder runs an older release, or its cluster has
+ *     such a member
+ * @param slow whether the holder renews only once a minute, as every writer without a token does
  */
 record LeaseHolder(String name, String token, boolean slow) {
     private static final Pattern WITH_TOKEN = Pattern.compile("(.*), process ([\\w-]+)(, slow)?", Pattern.DOTALL);

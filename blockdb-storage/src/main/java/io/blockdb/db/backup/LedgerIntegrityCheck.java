@@ -18,11 +18,11 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a whole ledger and checks it: the chain, the roots of the entries, the digests of all values, and whether an
- * entry of {@code _erasures} explains each missing value. Uses constant memory, apart from a few bits for each erasure.
- * Also finds the root of the tree at one size, and the keys that the ledger names.
+ * Reads and verifies a whole ledger: the hash chain, each block's Merkle root, the digests of all values, and that each
+ * missing value has an entry in {@code _erasures}. Also computes the ledger's Merkle root at one tree size, and
+ * collects its public keys. Uses constant memory, apart from a few bits for each erasure.
  *
- * <p>Threading: one thread.
+ * <p>Not thread-safe.
  */
 public final class LedgerIntegrityCheck {
     private final MerkleTree tree = new MerkleTree();
@@ -31,12 +31,21 @@ public final class LedgerIntegrityCheck {
     private final long treeSize;
     private @Nullable Hash root;
 
-    /** @param treeSize size of the tree for {@link #root} */
+    /**
+     * Creates a check without trusted keys.
+     *
+     * @param treeSize the block count for which {@link #root()} is computed
+     */
     public LedgerIntegrityCheck(long treeSize) {
         this(treeSize, new SignatureAudit(List.of()));
     }
 
-    /** @param signatures gets the keys and the roots */
+    /**
+     * Creates a check that also feeds a signature audit.
+     *
+     * @param treeSize the block count for which {@link #root()} is computed
+     * @param signatures receives the ledger's public keys, and its Merkle tree after each block
+     */
     public LedgerIntegrityCheck(long treeSize, SignatureAudit signatures) {
         this.signatures = signatures;
         this.treeSize = treeSize;
@@ -44,23 +53,23 @@ public final class LedgerIntegrityCheck {
     }
 
     /**
-     * Reads and checks the ledger.
+     * Reads and verifies the whole ledger.
      *
-     * @param progress receives the number of bytes read
-     * @throws CorruptionException if there is any damage
+     * @param progress receives the size in bytes of each block read
+     * @throws CorruptionException if the ledger is corrupt
      */
     public void run(Ledger ledger, LongConsumer progress) throws IOException {
         run(ledger, Long.MAX_VALUE, progress);
     }
 
-    /** Likewise, for the first blocks. */
+    /** Reads and verifies at most the first {@code blocks} blocks of the ledger. */
     void run(Ledger ledger, long blocks, LongConsumer progress) throws IOException {
         try (LedgerCursor cursor = ledger.blocksFrom(Ledger.GENESIS)) {
             for (LedgerBlock block; tree.size() < blocks && (block = cursor.next()) != null; ) {
                 block.checkEntriesRoot();
                 values.block(block);
                 for (int i = 0; i < block.entryCount(); i++) {
-                    key(block, i);
+                    collectKey(block, i);
                 }
                 tree.append(block.hash());
                 signatures.grown(tree);
@@ -70,9 +79,9 @@ public final class LedgerIntegrityCheck {
                 progress.accept(block.frameLength());
             }
         }
-        CorruptionException damage = ledger.damage();
-        if (damage != null) {
-            throw damage;
+        CorruptionException corruption = ledger.damage();
+        if (corruption != null) {
+            throw corruption;
         }
         SequenceSet unexplained = values.unexplained();
         if (!unexplained.isEmpty()) {
@@ -84,7 +93,7 @@ public final class LedgerIntegrityCheck {
         }
     }
 
-    private void key(LedgerBlock block, int index) throws IOException {
+    private void collectKey(LedgerBlock block, int index) throws IOException {
         EntryLeaf leaf = block.leaf(index);
         if (leaf.kind() == EntryLeaf.KIND_PUT && leaf.table().equals(SystemTables.KEYS)) {
             VerifierKey key = KeysTable.parse(block.value(index).value()).key();
@@ -92,17 +101,20 @@ public final class LedgerIntegrityCheck {
         }
     }
 
-    /** The root of the tree at the requested size, or null if the ledger is shorter. */
+    /** Returns the Merkle root at the requested tree size, or null if the ledger is shorter. */
     public @Nullable Hash root() {
         return root;
     }
 
-    /** The keys that the ledger names, including retired ones. */
+    /** Returns the public keys recorded in the ledger, including retired ones. */
     public List<VerifierKey> keys() {
         return signatures.keys();
     }
 
-    /** Number of erased values. Opening the database overwrites those that still exist. */
+    /**
+     * Returns the number of erased values, including those whose bytes are still present. Opening the database
+     * overwrites those.
+     */
     public long erased() {
         return values.erased();
     }

@@ -9,37 +9,44 @@ import java.util.List;
 import java.util.stream.LongStream;
 
 /**
- * Decides which packs the writer lists. A small backup is always listed whole. Of a large one, each listing has the
- * interim packs and the newest final ones, and each round adds a slice of the others. The slices cover all packs within
- * a day.
+ * Decides which pack files the writer lists, so that the cost of a listing does not grow with the backup. A small
+ * backup is always listed completely. For a large one, each listing covers the interim pack files and the newest final
+ * ones, and each scrubbing round adds a slice of the others. The slices cover all pack files within a day.
  *
- * <p>What a round has added stays in all listings until the replaced values in it are deleted.
+ * <p>An added slice stays in every listing until the superseded values objects in it have been deleted.
  *
- * <p>Threading: one thread.
+ * <p>Confined to the maintenance thread.
  */
 final class ListingSchedule {
-    /** The slices cover all packs in this time. It leaves an hour of the day for the work on what they show. */
+    /**
+     * The time in which the slices cover all pack files. It leaves an hour of the day for handling what the listings
+     * find.
+     */
     private static final Duration PERIOD = Duration.ofHours(23);
 
     /**
-     * For so long after a change of the writer, each round lists all. The former one may upload an erased value late.
+     * How long after a change of writer each round lists all pack files, because a late upload of the former writer may
+     * bring back an erased value.
      */
     private static final Duration AFTER_NEW_WRITER = Duration.ofDays(1);
 
-    /** The newest final packs that every listing has are this part of {@link BucketPolicy#listedPacks}. */
-    private static final int NEWEST_SHARE = 10;
+    /**
+     * Every listing includes the newest final pack files. Their number is {@link BucketPolicy#listedPacks} divided by
+     * this constant.
+     */
+    private static final int NEWEST_DIVISOR = 10;
 
-    /** More spans take more requests than listing all. */
+    /** The most slices that are listed separately. More would take more requests than a complete listing. */
     private static final int SPANS_MAX = 16;
 
     private final BucketObjects objects;
     private final BucketPolicy policy;
     private final Countdown newWriter;
-    private final List<Span> added = new ArrayList<>();
-    private boolean all = true;
+    private final List<Span> addedSpans = new ArrayList<>();
+    private boolean listAll = true;
     private Instant lastRound = Instant.EPOCH;
 
-    /** The step at which the next slice begins. */
+    /** The step number at which the next slice of pack files begins. */
     private long nextStep;
 
     ListingSchedule(BucketObjects objects, BucketPolicy policy) {
@@ -48,17 +55,17 @@ final class ListingSchedule {
         this.newWriter = new Countdown(policy.clock());
     }
 
-    /** Another writer may have been at work. */
+    /** Records that another writer may have modified the bucket, which forces complete listings for a day. */
     void writerChanged() {
         newWriter.start(AFTER_NEW_WRITER);
         addAll();
     }
 
     void addAll() {
-        all = true;
+        listAll = true;
     }
 
-    /** Adds a pack whose objects may have changed. */
+    /** Adds a pack file whose objects may have changed to the following listings. */
     void add(PackRange range, PackCatalog known) {
         if (!next(known).covers(range)) {
             add(new Span(range.from(), range.from() + 1, 1));
@@ -66,14 +73,16 @@ final class ListingSchedule {
     }
 
     private void add(Span span) {
-        if (added.size() < SPANS_MAX) {
-            added.add(span);
+        if (addedSpans.size() < SPANS_MAX) {
+            addedSpans.add(span);
         } else {
             addAll();
         }
     }
 
-    /** Adds the slice whose turn has come since the last round. */
+    /**
+     * Adds the next slice of pack files to the listings. Its size is proportional to the time since the previous round.
+     */
     void beginRound(PackCatalog known) {
         Instant now = policy.clock().instant();
         long elapsed = Duration.between(lastRound, now).toSeconds();
@@ -94,7 +103,7 @@ final class ListingSchedule {
         nextStep = to == Long.MAX_VALUE ? 0 : to;
     }
 
-    /** The first steps of the final packs, in order and each once. */
+    /** Returns the distinct first step numbers of the final pack files, in ascending order. */
     private static long[] finalStarts(PackCatalog known) {
         return known.all().stream()
                 .filter(range -> !range.interim())
@@ -104,25 +113,25 @@ final class ListingSchedule {
                 .toArray();
     }
 
-    /** The replaced values of all packs that were added are deleted. */
+    /** Drops the added slices from the listings, once their superseded values objects have been deleted. */
     void cleaned() {
-        all = false;
-        added.clear();
+        listAll = false;
+        addedSpans.clear();
     }
 
-    /** What to list now. */
+    /** Returns the listing to perform now, given the pack files known so far. */
     PackListing next(PackCatalog known) {
-        if (all || known.all().size() <= policy.listedPacks()) {
+        if (listAll || known.all().size() <= policy.listedPacks()) {
             return new PackListing(objects, null);
         }
         long[] starts = finalStarts(known);
-        int newest = policy.listedPacks() / NEWEST_SHARE;
+        int newest = policy.listedPacks() / NEWEST_DIVISOR;
         long from = starts.length <= newest ? 0 : starts[starts.length - newest - 1];
         for (PackRange range : known.live()) {
-            // A merge makes a final pack that begins with an interim one.
+            // Also cover the final pack file that a merge may create, which begins at the same step as an interim one.
             from = range.interim() ? Math.min(from, range.from()) : from;
         }
-        List<Span> spans = new ArrayList<>(added);
+        List<Span> spans = new ArrayList<>(addedSpans);
         spans.add(new Span(from, Long.MAX_VALUE, newest));
         return new PackListing(objects, spans);
     }

@@ -12,10 +12,11 @@ import java.util.ArrayDeque;
 import java.util.Queue;
 
 /**
- * Renews the locks of the objects that a restore needs. It renews each kind after a third of its lock, and once after
- * each start, because the setting may have changed.
+ * Renews the S3 object locks of the objects that a restore needs. Each kind of object is renewed after a third of its
+ * lock duration. Pack files and timestamps are also renewed after each start, because the configured duration may have
+ * changed.
  *
- * <p>Threading: one thread.
+ * <p>Confined to the maintenance thread.
  */
 final class LockRenewer {
     private final BucketObjects objects;
@@ -24,13 +25,13 @@ final class LockRenewer {
     private final BucketStamps stamps;
     private final BucketPolicy policy;
     private final LockWatch watch;
-    private final Countdown finalPause;
-    private final Countdown interimPause;
-    private final Countdown stepsPause;
+    private final Countdown untilFinalRenewal;
+    private final Countdown untilInterimRenewal;
+    private final Countdown untilStepRenewal;
     private final Queue<String> due = new ArrayDeque<>();
-    private Duration lock = Duration.ZERO;
+    private Duration lockDuration = Duration.ZERO;
 
-    /** Where the packs ended when they were last seen behind; -1 while they keep up. */
+    /** The step number at which the pack files ended when packing was last seen to lag; -1 while packing keeps up. */
     private long stalledAt = -1;
 
     LockRenewer(
@@ -46,12 +47,15 @@ final class LockRenewer {
         this.packs = packs;
         this.stamps = stamps;
         this.policy = policy;
-        this.finalPause = new Countdown(policy.clock());
-        this.interimPause = new Countdown(policy.clock());
-        this.stepsPause = new Countdown(policy.clock());
+        this.untilFinalRenewal = new Countdown(policy.clock());
+        this.untilInterimRenewal = new Countdown(policy.clock());
+        this.untilStepRenewal = new Countdown(policy.clock());
     }
 
-    /** Returns whether there may be more to do. */
+    /**
+     * Renews a batch of the locks that are due or, if none are, lets {@link LockWatch} check some. Returns whether
+     * there may be more to do.
+     */
     boolean renewSome(Point newest) throws IOException {
         if (policy.lock().isZero()) {
             return false;
@@ -65,7 +69,7 @@ final class LockRenewer {
                 renew(name);
                 watch.renewed(name);
             } catch (IOException e) {
-                due.add(name); // One object must not hold up the others.
+                due.add(name); // Retry this object last, so that it does not block the others.
                 throw e;
             }
         }
@@ -73,16 +77,17 @@ final class LockRenewer {
     }
 
     private void renew(String name) throws IOException {
-        Instant until = policy.clock().instant().plus(lock);
+        Instant until = policy.clock().instant().plus(lockDuration);
         try {
             objects.bucket().renewLock(name, null, until);
-        } catch (Bucket.RefusedException refused) {
-            // A lost object is written again. A loose time stamp may have the full lock, which cannot be shortened.
+        } catch (Bucket.RefusedException rejection) {
+            // Ignore the rejection for a lost object, which a repair uploads again, and for an unbundled timestamp that
+            // may already have a longer lock, which cannot be shortened.
             for (Version version : objects.versions(name)) {
                 boolean longer = name.startsWith(Inventory.ANCHORS)
-                        && !policy.hasOutlived(version, policy.lock().minus(lock));
+                        && !policy.hasOutlived(version, policy.lock().minus(lockDuration));
                 if (version.latest() && !version.deleteMarker() && !longer) {
-                    throw refused;
+                    throw rejection;
                 }
             }
         }
@@ -92,26 +97,26 @@ final class LockRenewer {
         long end = writer.hasShortLocks() ? -1 : packs.catalog().end();
         if (end < 0 || end != stalledAt) {
             stalledAt = end;
-            stepsPause.start(policy.packAge());
+            untilStepRenewal.start(policy.packAge());
         }
-        if (finalPause.hasEnded() || interimPause.hasEnded()) {
-            boolean interim = !finalPause.hasEnded();
+        if (untilFinalRenewal.hasEnded() || untilInterimRenewal.hasEnded()) {
+            boolean interim = !untilFinalRenewal.hasEnded();
             PackCatalog catalog = packs.catalog();
-            lock = policy.packLock(interim);
+            lockDuration = policy.packLock(interim);
             due.addAll(interim ? stamps.looseNames() : stamps.bundleNames());
             catalog.live().stream()
                     .filter(range -> range.interim() == interim)
                     .forEach(range -> due.add(catalog.name(range.blocks())));
-            (interim ? interimPause : finalPause).start(lock.dividedBy(3));
+            (interim ? untilInterimRenewal : untilFinalRenewal).start(lockDuration.dividedBy(3));
             return true;
         }
         boolean neverPacked = newest.version() == BucketFormat.PLAIN && newest.steps() > LockWatch.STEPS_MAX;
-        Boundary packed = stepsPause.hasEnded() && !neverPacked ? packs.end() : null;
+        Boundary packed = untilStepRenewal.hasEnded() && !neverPacked ? packs.end() : null;
         if (packed != null) {
-            // Packing does not keep up, so the steps are needed for longer than they were locked.
-            lock = policy.lock();
+            // Packing lags, so the steps are needed for longer than their short locks last.
+            lockDuration = policy.lock();
             due.addAll(LockWatch.unpacked(packed, newest));
-            stepsPause.start(lock.dividedBy(3));
+            untilStepRenewal.start(lockDuration.dividedBy(3));
         }
         return packed != null;
     }

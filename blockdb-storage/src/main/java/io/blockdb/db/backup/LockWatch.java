@@ -21,15 +21,20 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks the bucket when the locks of the objects end that a restore needs. It trusts no schedule: whatever has kept a
- * lock from being renewed, it extends one that is about to end, and reports one that has.
+ * Reads from the bucket the actual expiry of the object locks on everything that a restore needs. This is a safety net
+ * for {@link LockRenewer}: whatever has prevented a renewal, it extends a lock that is about to expire, and reports one
+ * that has expired.
  *
- * <p>Threading: one thread, but any may call {@link #earliest}.
+ * <p>Confined to the maintenance thread, except for {@link #earliest()}.
  */
 final class LockWatch {
     static final int AT_ONCE = 50;
 
-    /** Steps with a short lock follow the packs directly. A larger backup without packs keeps its first locks. */
+    /**
+     * The most unpacked steps, and restore points, whose locks are checked and renewed. The first ones are chosen,
+     * because the steps with short locks directly follow the pack files. A larger backup without pack files keeps its
+     * original locks.
+     */
     static final int STEPS_MAX = 100_000;
 
     private static final Duration PAUSE = Duration.ofMinutes(10);
@@ -39,13 +44,13 @@ final class LockWatch {
     private final PackStore packs;
     private final BucketStamps stamps;
     private final BucketPolicy policy;
-    private final Countdown pause;
+    private final Countdown untilNextRound;
 
     /**
-     * What the bucket has stated; the epoch for no lock. No lock gets shorter, so only those that end soon are read
-     * again.
+     * The lock expiry that the bucket has reported for each object, or the epoch for no lock. A lock is never
+     * shortened, so only those that expire soon are read again.
      */
-    private final Map<String, Instant> ends = new HashMap<>();
+    private final Map<String, Instant> expiries = new HashMap<>();
 
     private final Queue<String> due = new ArrayDeque<>();
     private boolean extending;
@@ -56,46 +61,55 @@ final class LockWatch {
         this.packs = packs;
         this.stamps = stamps;
         this.policy = policy;
-        this.pause = new Countdown(policy.clock());
+        this.untilNextRound = new Countdown(policy.clock());
     }
 
-    /** The object whose lock ends first; null before the first round. */
+    /**
+     * Returns the name and lock expiry of the object whose lock expires first, or null before the first round has
+     * finished.
+     */
     Map.@Nullable Entry<String, Instant> earliest() {
         return earliest;
     }
 
     void renewed(String name) {
-        ends.remove(name);
+        expiries.remove(name);
     }
 
-    /** Returns whether there may be more to do. */
+    /**
+     * Reads the expiry of a batch of locks, and extends those that expire soon. Returns whether there may be more to
+     * do.
+     */
     boolean readSome(Point newest) throws IOException {
         Instant now = policy.clock().instant();
         Instant soon = now.plus(policy.stepLock().dividedBy(3));
-        Boundary packed = due.isEmpty() && pause.hasEnded() ? packs.end() : null;
+        Boundary packed = due.isEmpty() && untilNextRound.hasEnded() ? packs.end() : null;
         if (packed != null) {
             Set<String> needed = needed(packed, newest);
-            ends.keySet().retainAll(needed);
+            expiries.keySet().retainAll(needed);
             needed.stream()
-                    .filter(name -> ends.getOrDefault(name, Instant.EPOCH).isBefore(soon))
+                    .filter(name -> expiries.getOrDefault(name, Instant.EPOCH).isBefore(soon))
                     .forEach(due::add);
             extending = newest.steps() - packed.steps() <= STEPS_MAX;
-            pause.start(Collections.min(List.of(PAUSE, policy.stepLock().dividedBy(6))));
+            untilNextRound.start(
+                    Collections.min(List.of(PAUSE, policy.stepLock().dividedBy(6))));
         } else if (due.isEmpty()) {
             return false;
         }
         for (int i = 0; i < AT_ONCE && !due.isEmpty(); i++) {
             String name = due.remove();
-            Instant stated = stated(name);
-            Instant end = stated != null && stated.isBefore(soon) && extending && extend(name) ? stated(name) : stated;
-            ends.compute(name, (same, before) -> end);
+            Instant reported = readExpiry(name);
+            Instant end = reported != null && reported.isBefore(soon) && extending && extend(name)
+                    ? readExpiry(name)
+                    : reported;
+            expiries.compute(name, (same, before) -> end);
             if (end != null && !end.isAfter(now)) {
-                due.clear(); // No other lock can be worse.
-                pause.start(PAUSE_AFTER_END);
+                due.clear(); // One expired lock is enough to report, so end the round.
+                untilNextRound.start(PAUSE_AFTER_END);
             }
         }
         if (due.isEmpty()) {
-            earliest = ends.entrySet().stream()
+            earliest = expiries.entrySet().stream()
                     .min(Map.Entry.comparingByValue())
                     .map(Map.Entry::copyOf)
                     .orElse(null);
@@ -112,13 +126,16 @@ final class LockWatch {
         return names;
     }
 
-    /** Returns null for an object that is lost or archived. Other duties report that. */
-    private @Nullable Instant stated(String name) throws IOException {
+    /**
+     * Reads an object's lock expiry from the bucket. Returns the epoch if it has no lock, and null if it is missing or
+     * archived, which other background tasks report.
+     */
+    private @Nullable Instant readExpiry(String name) throws IOException {
         try {
             Bucket.Content found = objects.bucket().read(name, null, 0);
             return found == null ? null : Objects.requireNonNullElse(found.lockedUntil(), Instant.EPOCH);
-        } catch (Bucket.RefusedException refused) {
-            refused.rethrowUnlessArchived();
+        } catch (Bucket.RefusedException rejection) {
+            rejection.rethrowUnlessArchived();
             return null;
         }
     }
@@ -127,12 +144,12 @@ final class LockWatch {
         try {
             objects.bucket().renewLock(name, null, policy.clock().instant().plus(policy.stepLock()));
             return true;
-        } catch (Bucket.RefusedException refused) {
-            return false; // The end that the bucket states is reported instead.
+        } catch (Bucket.RefusedException rejection) {
+            return false; // The caller then reports the lock's unchanged expiry.
         }
     }
 
-    /** The names of the first steps and points that are in no pack. */
+    /** Returns the names of the steps and restore points after the pack files, at most {@link #STEPS_MAX} of each. */
     static List<String> unpacked(Boundary packed, Point newest) {
         return Stream.concat(
                         LongStream.range(packed.steps(), newest.steps())

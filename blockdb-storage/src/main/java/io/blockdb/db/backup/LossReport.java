@@ -22,10 +22,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the file {@link RestoreResult#LOST}, one JSON object a line. docs/reference/backup-reference.md describes
- * them. Without a line there is no file.
+ * Writes the file {@link RestoreResult#LOST}, which lists what a restore could not recover, as JSON Lines.
+ * docs/reference/backup-reference.md describes the fields. The file is not created if nothing is lost.
  *
- * <p>Threading: one thread.
+ * <p>Not thread-safe.
  */
 public final class LossReport implements Closeable {
     private final FileSystem fileSystem;
@@ -41,15 +41,18 @@ public final class LossReport implements Closeable {
         this.path = directory.resolve(RestoreResult.LOST);
     }
 
-    public void object(CorruptionException damage) throws IOException {
+    public void object(CorruptionException corruption) throws IOException {
         objects++;
         line("object", out -> {
-            out.writeStringField("name", damage.file());
-            out.writeStringField("reason", damage.reason());
+            out.writeStringField("name", corruption.file());
+            out.writeStringField("reason", corruption.reason());
         });
     }
 
-    /** Names the blocks after an end that no object has, up to a height and a sequence. */
+    /**
+     * Reports the blocks that are missing between {@code after} and the block at {@code height}, whose first entry has
+     * {@code sequence}. Does nothing if there is no gap.
+     */
     public void blocks(int shard, End after, long height, long sequence) throws IOException {
         if (height > after.blocks()) {
             entries += sequence - after.entries();
@@ -65,7 +68,8 @@ public final class LossReport implements Closeable {
     }
 
     /**
-     * Names an entry that was read but not proved. An erasable value stays out, because no erasure reaches this file.
+     * Reports an entry that was readable, but is not restored because it could not be verified. An erasable value is
+     * omitted, because no erasure would reach this file.
      */
     public void entry(int shard, LedgerBlock block, int index) throws IOException {
         EntryLeaf leaf = block.leaf(index);
@@ -86,7 +90,7 @@ public final class LossReport implements Closeable {
         });
     }
 
-    /** Names a restored entry whose value is lost. */
+    /** Reports a restored entry whose value is lost. */
     public void value(int shard, long sequence, EntryLeaf leaf) throws IOException {
         values++;
         line("value", out -> describe(out, shard, sequence, leaf));

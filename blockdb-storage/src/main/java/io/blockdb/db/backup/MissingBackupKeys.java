@@ -8,30 +8,33 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * The keys that an encrypted backup needs and its key file lacks. A file that was saved before {@code backup new-key
- * --replace} still opens the beginning of the backup.
+ * Reports the encryption keys that a continuous backup needs but the key file lacks. A key file saved before
+ * {@code backup new-key --replace} still decrypts the older part of the backup.
  *
- * <p>Threading: one thread.
+ * <p>Not thread-safe.
  */
 public record MissingBackupKeys(BucketObjects objects) {
-    /** The ids of the missing keys that reads have met so far. */
+    /** Returns the ids of the missing keys that reads have needed so far. */
     public List<String> ids() {
         return objects.cipher().unopened().values().stream().distinct().sorted().toList();
     }
 
-    /** The objects that need them. */
+    /** Returns an exception for each object that could not be decrypted because its key is missing. */
     public List<CorruptionException> unopened() {
         return objects.cipher().unopened().entrySet().stream()
                 .map(object -> BucketCipher.unopened(object.getKey(), object.getValue()))
                 .toList();
     }
 
-    /** Whether an object counts as damaged only because its key is missing. */
-    public boolean explain(CorruptionException damage) {
-        return objects.cipher().unopened().containsKey(damage.file());
+    /** Returns whether an object was reported as corrupt only because its key is missing. */
+    public boolean explain(CorruptionException corruption) {
+        return objects.cipher().unopened().containsKey(corruption.file());
     }
 
-    /** Whether a key is missing, but the others open the first blocks. Without these, nothing can be restored. */
+    /**
+     * Returns whether a key is missing, but the available keys decrypt the backup's first blocks. Without those blocks,
+     * nothing can be restored.
+     */
     public boolean leaveBeginning() throws IOException {
         if (ids().isEmpty()) {
             return false;
@@ -54,18 +57,24 @@ public record MissingBackupKeys(BucketObjects objects) {
         }
     }
 
-    /** From now on an object counts as damaged if its key is missing. Only for a reader. */
+    /**
+     * From now on, treats an object whose key is missing as corrupt, so that a salvage continues. A writer must not
+     * call this, because it would replace such objects.
+     */
     public void skip() {
         objects.cipher().skipUnopened();
     }
 
-    /** Adds the way out to a refusal, if a missing key has caused it and a part can be restored. */
-    public BackupRefusedException advise(BackupRefusedException refusal) throws IOException {
+    /**
+     * Returns {@code rejection} with the advice to salvage, if a key is missing but the older part of the backup can be
+     * restored. Otherwise returns it unchanged.
+     */
+    public BackupRefusedException advise(BackupRefusedException rejection) throws IOException {
         return leaveBeginning()
                 ? new BackupRefusedException(
-                        refusal.getMessage() + ". If the newer key file is lost, 'restore --salvage' takes what this"
+                        rejection.getMessage() + ". If the newer key file is lost, 'restore --salvage' takes what this"
                                 + " one opens",
-                        refusal)
-                : refusal;
+                        rejection)
+                : rejection;
     }
 }

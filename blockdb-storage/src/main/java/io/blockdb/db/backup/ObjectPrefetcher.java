@@ -12,28 +12,31 @@ import java.util.concurrent.Executors;
 import java.util.function.ToIntFunction;
 
 /**
- * Reads numbered objects in order. Most are small, and a request takes longer than their bytes. So it fetches several
- * small ones at once. It fetches a large one alone, which bounds the memory.
+ * Reads consecutively numbered objects with read-ahead. Most objects are small, so request latency dominates, and
+ * several are fetched in parallel. A large object is fetched alone, which bounds the memory.
  *
- * <p>Threading: one thread.
+ * <p>Not thread-safe, although it uses its own thread pool.
  */
 final class ObjectPrefetcher<T> implements AutoCloseable {
-    private static final int SMALL = 1 << 20;
+    private static final int SMALL_BYTES = 1 << 20;
 
-    /** A small object of tiny records takes about four times its size in the heap. All may take a quarter of it. */
-    private static final int AHEAD =
-            (int) Math.max(1, Math.min(16, Runtime.getRuntime().maxMemory() / (16L * SMALL)));
+    /**
+     * The number of objects fetched in parallel. A small object of tiny records takes about four times its size in the
+     * heap, and all prefetched objects together may take a quarter of the heap.
+     */
+    private static final int READ_AHEAD =
+            (int) Math.max(1, Math.min(16, Runtime.getRuntime().maxMemory() / (16L * SMALL_BYTES)));
 
     private final ExecutorService threads =
-            Executors.newFixedThreadPool(AHEAD, DaemonThreads.named("blockdb-backup-read"));
-    private final Queue<CompletableFuture<T>> coming = new ArrayDeque<>();
+            Executors.newFixedThreadPool(READ_AHEAD, DaemonThreads.named("blockdb-backup-read"));
+    private final Queue<CompletableFuture<T>> prefetched = new ArrayDeque<>();
     private final Reader<T> reader;
     private final ToIntFunction<T> size;
     private long next;
-    private boolean large;
+    private boolean lastWasLarge;
 
     interface Reader<T> {
-        /** Fails if the object takes more bytes than the limit. */
+        /** Reads the object with the given number, and fails if it is larger than {@code limit} bytes. */
         T read(long number, int limit) throws IOException;
     }
 
@@ -42,24 +45,28 @@ final class ObjectPrefetcher<T> implements AutoCloseable {
         this.size = size;
     }
 
-    /** @param end the number of the first object that is not needed */
+    /**
+     * Returns the object with the number {@code wanted}, and prefetches the following ones.
+     *
+     * @param end the number of the first object that is not needed
+     */
     T get(long wanted, long end) throws IOException {
         if (wanted != next) {
-            coming.clear();
+            prefetched.clear();
             next = wanted;
         }
-        while (!large && coming.size() < AHEAD && next + coming.size() < end) {
-            long number = next + coming.size();
-            coming.add(CompletableFuture.supplyAsync(() -> readSmall(number), threads));
+        while (!lastWasLarge && prefetched.size() < READ_AHEAD && next + prefetched.size() < end) {
+            long number = next + prefetched.size();
+            prefetched.add(CompletableFuture.supplyAsync(() -> readSmall(number), threads));
         }
         T object = take(next++);
-        large = size.applyAsInt(object) > SMALL;
+        lastWasLarge = size.applyAsInt(object) > SMALL_BYTES;
         return object;
     }
 
     private T readSmall(long number) {
         try {
-            return reader.read(number, SMALL);
+            return reader.read(number, SMALL_BYTES);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -67,9 +74,9 @@ final class ObjectPrefetcher<T> implements AutoCloseable {
 
     private T take(long number) throws IOException {
         try {
-            return coming.isEmpty()
+            return prefetched.isEmpty()
                     ? reader.read(number, BucketFormat.LENGTH_MAX)
-                    : coming.remove().join();
+                    : prefetched.remove().join();
         } catch (CompletionException largeOrFailed) {
             return reader.read(number, BucketFormat.LENGTH_MAX);
         }

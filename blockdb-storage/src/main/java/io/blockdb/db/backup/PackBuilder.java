@@ -18,15 +18,16 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds a pack in memory, from the ledgers. Of the restore points it keeps the last of every ten minutes.
+ * Builds a pack file in memory, from blocks read from the ledgers. Of the restore points added, it keeps the last one
+ * in each ten-minute window, but never drops a signed point for an unsigned one.
  *
- * <p>Threading: one thread.
+ * <p>Not thread-safe.
  */
 final class PackBuilder {
     private static final int CHUNK_BYTES = 512 << 10;
     private static final long WINDOW_MICROS = TimeUnit.MINUTES.toMicros(10);
 
-    /** About what a value takes in memory beside its bytes. */
+    /** The approximate heap overhead of one value, in bytes. */
     private static final int VALUE_OVERHEAD = 112;
 
     private final SourceLedgers ledgers;
@@ -35,15 +36,17 @@ final class PackBuilder {
     private final List<Point> points = new ArrayList<>();
     private final List<Values> values;
 
-    /** The blocks of the next chunk, by shard. */
-    private final List<List<LedgerBlock>> open = new ArrayList<>();
+    /** The blocks of the unfinished chunk, by shard. */
+    private final List<List<LedgerBlock>> chunkBlocks = new ArrayList<>();
 
     private Boundary end;
 
-    /** The point at the end, until it is known whether the next one replaces it. */
-    private @Nullable Point last;
+    /**
+     * The restore point at the current end, held back until it is known whether the next point supersedes it; or null.
+     */
+    private @Nullable Point pendingPoint;
 
-    private int openBytes;
+    private int chunkBytes;
     private long blockBytes;
     private long valueBytes;
 
@@ -53,24 +56,27 @@ final class PackBuilder {
         this.end = start;
         this.values =
                 start.ends().stream().map(first -> new Values(first.entries())).toList();
-        start.ends().forEach(shard -> open.add(new ArrayList<>()));
+        start.ends().forEach(shard -> chunkBlocks.add(new ArrayList<>()));
     }
 
     Boundary end() {
         return end;
     }
 
-    /** Values count twice, because each erasure writes all of them again. */
+    /**
+     * Returns the size in bytes that decides whether the pack file is full: that of its blocks, or twice that of its
+     * erasable values if that is more. Values count double because each erasure rewrites them all.
+     */
     long size() {
         return Math.max(blockBytes, 2 * valueBytes);
     }
 
-    /** Whether a boundary is not before the end. */
+    /** Returns whether a boundary is at or after the current end of this pack file. */
     boolean canReach(Boundary to) {
         return to.steps() >= end.steps() && End.isWithin(end.ends(), to.ends());
     }
 
-    /** Adds what another pack has after the end. */
+    /** Extends this pack file to the end of another one, and adopts the other's restore points in that range. */
     void add(PackHeader other) throws IOException {
         for (Point point : other.points()) {
             if (canReach(Boundary.after(point))) {
@@ -80,34 +86,34 @@ final class PackBuilder {
         add(other.end());
     }
 
-    /** Adds the blocks up to a point, and the point. */
+    /** Extends this pack file to a restore point, and adds the point. */
     void add(Point point) throws IOException {
-        Point before = last;
+        Point before = pendingPoint;
         if (before != null
                 && before.time() / WINDOW_MICROS == point.time() / WINDOW_MICROS
                 && (point.isSigned() || !before.isSigned())) {
-            last = null;
+            pendingPoint = null;
         }
         add(Boundary.after(point));
-        last = point;
+        pendingPoint = point;
     }
 
-    /** Adds the blocks up to a boundary. */
+    /** Extends this pack file to a boundary, with blocks read from the ledgers. */
     void add(Boundary to) throws IOException {
         List<End> ends = end.ends();
         while (!End.isWithin(to.ends(), ends)) {
-            if (last != null || openBytes >= CHUNK_BYTES) {
+            if (pendingPoint != null || chunkBytes >= CHUNK_BYTES) {
                 endChunk();
             }
             Slice slice = ledgers.read(ends, SourceLedgers.sizes(to.ends()), CHUNK_BYTES);
-            for (int shard = 0; shard < open.size(); shard++) {
+            for (int shard = 0; shard < chunkBlocks.size(); shard++) {
                 Values more = slice.values().get(shard);
-                open.get(shard).addAll(slice.blocks().get(shard));
+                chunkBlocks.get(shard).addAll(slice.blocks().get(shard));
                 values.get(shard).present().putAll(more.present());
                 valueBytes +=
                         more.bytes() + (long) VALUE_OVERHEAD * more.present().size();
             }
-            openBytes += slice.bytes();
+            chunkBytes += slice.bytes();
             ends = slice.ends();
         }
         if (!ends.equals(to.ends())) {
@@ -117,18 +123,21 @@ final class PackBuilder {
         end = to;
     }
 
-    /** A chunk ends at each point, so that a reader can compare the two. */
+    /**
+     * Encodes the unfinished chunk, and keeps the held-back restore point. A chunk ends at each kept point, so that a
+     * reader can check the point against the blocks read so far.
+     */
     private void endChunk() throws IOException {
-        if (openBytes > 0) {
-            chunks.add(BucketFormat.encode(new Step(chunks.size(), open, openBytes)));
+        if (chunkBytes > 0) {
+            chunks.add(BucketFormat.encode(new Step(chunks.size(), chunkBlocks, chunkBytes)));
             blockBytes += chunks.get(chunks.size() - 1).length;
-            open.forEach(List::clear);
-            openBytes = 0;
+            chunkBlocks.forEach(List::clear);
+            chunkBytes = 0;
         }
-        if (last != null) {
-            points.add(last);
-            blockBytes += BucketFormat.encode(last).length;
-            last = null;
+        if (pendingPoint != null) {
+            points.add(pendingPoint);
+            blockBytes += BucketFormat.encode(pendingPoint).length;
+            pendingPoint = null;
         }
         if (blockBytes > LENGTH_MAX) {
             throw new IOException(
@@ -142,14 +151,14 @@ final class PackBuilder {
         return new PackHeader(start, end, points);
     }
 
-    /** The parts of the object with the erasable values. Frees their memory. */
+    /** Returns the encoded parts of the object with the erasable values, and releases the builder's copy of them. */
     List<byte[]> takeValues() throws IOException {
         List<byte[]> object = PackFormat.encode(new PackValues(finish(), values));
         values.forEach(shard -> shard.present().clear());
         return object;
     }
 
-    /** The parts of the object with the blocks. Frees their memory. */
+    /** Returns the encoded parts of the object with the blocks, and releases the builder's references to them. */
     List<byte[]> takeBlocks() throws IOException {
         List<byte[]> object = PackFormat.encode(finish(), chunks);
         chunks.clear();

@@ -21,13 +21,17 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The packs of a backup, as listings have shown them. Their names say all that a reader must know, so no other object
- * lists them. A pack is known while either of its two objects exists.
+ * The pack files of a continuous backup, as found by listing the bucket. There is no manifest, because the object names
+ * contain all that a reader needs. A pack file consists of two objects, one with blocks and one with erasable values,
+ * and is in the catalog while either exists.
  *
- * <p>Threading: one thread.
+ * <p>Not thread-safe.
  */
 public final class PackCatalog {
-    /** Of two packs with a step, the greater one serves. */
+    /**
+     * Orders pack files so that, of two that contain the same step, the preferred one is greater: the one that ends
+     * later, then a final one, then the one that begins earlier.
+     */
     private static final Comparator<PackRange> PREFERENCE = Comparator.comparingLong(PackRange::to)
             .thenComparing(range -> !range.interim())
             .thenComparingLong(range -> -range.from());
@@ -35,10 +39,10 @@ public final class PackCatalog {
     private final BucketObjects objects;
     private final NavigableSet<PackRange> ranges = new TreeSet<>(PREFERENCE);
 
-    /** The highest generation of each stem. */
+    /** Maps each stem (an object name without its generation) to the name of its highest generation. */
     private final Map<String, String> newest = new HashMap<>();
 
-    /** Lists all packs. */
+    /** Creates a catalog by listing all pack files in the bucket. */
     PackCatalog(BucketObjects objects) throws IOException {
         this(objects, List.of());
         for (String prefix : List.of(PackRange.PACKS, PackRange.VALUES)) {
@@ -46,18 +50,22 @@ public final class PackCatalog {
         }
     }
 
-    /** @param names of objects; the generations of a stem are in order */
+    /**
+     * Creates a catalog from a listing.
+     *
+     * @param names object names, in which the generations of each object ascend
+     */
     PackCatalog(BucketObjects objects, Collection<String> names) {
         this.objects = objects;
         names.forEach(this::add);
     }
 
-    /** The names of the highest generations. */
+    /** Returns the name of each object's highest generation. */
     Collection<String> names() {
         return newest.values();
     }
 
-    /** Takes note of an object, which is the highest generation of its stem. */
+    /** Adds an object, which must be the highest generation so far. Ignores a name that belongs to no pack file. */
     void add(String name) {
         PackRange range = PackRange.of(name);
         if (range != null) {
@@ -66,17 +74,17 @@ public final class PackCatalog {
         }
     }
 
-    /** All packs, also replaced ones. The preferred ones are first. */
+    /** Returns all pack files, including superseded ones. Those that end latest come first. */
     Set<PackRange> all() {
         return ranges.descendingSet();
     }
 
-    /** The packs whose blocks exist. */
+    /** Returns the pack files whose object with the blocks exists. */
     List<PackRange> readable() {
         return ranges.stream().filter(range -> exists(range.blocks())).toList();
     }
 
-    /** The packs that have a step. The preferred ones are first. */
+    /** Returns the pack files that contain a step, the preferred one first. */
     List<PackRange> having(long step) {
         return all().stream()
                 .takeWhile(range -> range.to() > step)
@@ -84,7 +92,10 @@ public final class PackCatalog {
                 .toList();
     }
 
-    /** The packs that no other one replaces, in order. They overlap only if two writers have packed at once. */
+    /**
+     * Returns the pack files that no other supersedes, in step order. They overlap only if two writers have packed
+     * concurrently.
+     */
     List<PackRange> live() {
         List<PackRange> live = new ArrayList<>();
         for (PackRange range : all()) {
@@ -96,7 +107,7 @@ public final class PackCatalog {
         return live;
     }
 
-    /** The first step after all packs. */
+    /** Returns the number of the first step after all pack files, or 0 if there are none. */
     long end() {
         return ranges.isEmpty() ? 0 : ranges.last().to();
     }
@@ -105,7 +116,7 @@ public final class PackCatalog {
         return newest.containsKey(stem);
     }
 
-    /** The name of the highest generation, or of the first if none exists. */
+    /** Returns the name of a stem's highest generation, or of generation 0 if none exists. */
     String name(String stem) {
         return newest.getOrDefault(stem, BucketObjects.withGeneration(stem, 0));
     }
@@ -114,7 +125,10 @@ public final class PackCatalog {
         return BucketObjects.nextName(stem, newest.get(stem));
     }
 
-    /** Reads an object of a pack. After damage the action runs again, if there is another version or generation. */
+    /**
+     * Runs an action on a reader for one object of a pack file. If the object is corrupt, the action runs again on
+     * another version or a newer generation, if there is one.
+     */
     <T> T read(String stem, PackReader.Action<T> action) throws IOException {
         return objects.loadOrNewer(name(stem), (name, version) -> action.apply(new PackReader(objects, name, version)));
     }
@@ -123,7 +137,7 @@ public final class PackCatalog {
         return read(range.values(), reader -> reader.values(range));
     }
 
-    /** The header from either object, or null if both are missing or damaged. */
+    /** Reads a pack file's header from either of its two objects. Returns null if both are missing or corrupt. */
     @Nullable
     PackHeader header(PackRange range) throws IOException {
         for (String stem : List.of(range.values(), range.blocks())) {
@@ -135,7 +149,10 @@ public final class PackCatalog {
         return null;
     }
 
-    /** The newest intact restore point with early enough ends, in a pack or not; or null. */
+    /**
+     * Returns the newest intact restore point whose ledger ends satisfy {@code earlyEnough}, whether it is a separate
+     * object or in a pack file. Returns null if there is none.
+     */
     public @Nullable Point newestPoint(Predicate<List<End>> earlyEnough) throws IOException {
         Point loose = objects.newestPoint(point -> earlyEnough.test(point.ends()));
         List<PackRange> later = live().stream()

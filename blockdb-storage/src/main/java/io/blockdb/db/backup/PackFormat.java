@@ -14,13 +14,22 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 
-/** The bytes of a pack, and of the object with its erasable values. docs/internals/formats.md describes them. */
+/**
+ * Encodes and decodes the two objects of a pack file: one with blocks, and one with erasable values.
+ * docs/internals/formats.md specifies the format.
+ */
 final class PackFormat {
     private static final int HEADER = 'H';
 
     private PackFormat() {}
 
-    /** A place between two steps: how many steps and restore points come before it, and where the ledgers end. */
+    /**
+     * A position between two steps of a continuous backup.
+     *
+     * @param steps the number of steps before this position
+     * @param points the number of restore points before this position
+     * @param ends where each shard's ledger ends at this position
+     */
     record Boundary(long steps, long points, List<End> ends) {
         static Boundary first(int shards) {
             return new Boundary(0, 0, Collections.nCopies(shards, End.NONE));
@@ -35,13 +44,16 @@ final class PackFormat {
         }
     }
 
-    /** Both objects of a pack begin with it, so either says how to write the other again. */
+    /**
+     * A pack file's range, and the restore points that it keeps. Both objects of the pack file begin with this header,
+     * so either suffices to rebuild the other from the ledgers.
+     */
     record PackHeader(Boundary start, Boundary end, List<Point> points) {}
 
     /** The erasable values of a pack, by shard. */
     record PackValues(PackHeader header, List<Values> shards) {}
 
-    /** Puts a header before parts. Each of them has its own checksum. */
+    /** Returns the parts of an object with the encoded header prepended. Each part has its own checksum. */
     static List<byte[]> encode(PackHeader header, List<byte[]> parts) {
         ByteWriter body = new ByteWriter(1024).varint(parts.size());
         for (Boundary boundary : List.of(header.start, header.end)) {
@@ -59,14 +71,14 @@ final class PackFormat {
                 values.header, values.shards.stream().map(BucketFormat::encode).toList());
     }
 
-    /** The number of parts that follow a header. */
+    /** Returns the number of parts that follow an encoded header. */
     static long partsAfter(String name, byte[] header) throws IOException {
         return BucketFormat.open(name, HEADER, header, LENGTH_MAX).varint();
     }
 
     static PackHeader header(String name, PackRange range, byte[] part) throws IOException {
         ByteReader in = BucketFormat.open(name, HEADER, part, LENGTH_MAX);
-        in.varint(); // The number of parts.
+        in.varint(); // Skip the number of parts.
         PackHeader header = new PackHeader(boundary(in), boundary(in), new ArrayList<>());
         while (in.remaining() > 0) {
             long number = in.varint();

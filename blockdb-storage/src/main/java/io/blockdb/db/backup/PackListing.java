@@ -10,20 +10,24 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lists the objects of all packs, or of some. It proves nothing about the packs that it does not {@link #covers cover}.
+ * Lists the objects of all pack files, or of selected ranges. The result says nothing about pack files that the listing
+ * does not {@link #covers cover}.
  *
- * <p>Threading: any thread.
+ * <p>Thread-safe.
  *
- * @param spans the final packs to list beside all interim packs; null for all
+ * @param spans the ranges of final pack files to list in addition to all interim ones; null to list everything
  */
 record PackListing(BucketObjects objects, @Nullable List<Span> spans) {
-    /** A few names less than one request returns, so that the name after them still fits. */
+    /**
+     * The most names requested at once. It is slightly less than one response holds, so that the following name, which
+     * ends the listing, still fits.
+     */
     private static final int PAGE = BucketObjects.PAGE - 10;
 
     /**
-     * The final packs whose first step is at least {@code from}, and below {@code to}.
+     * The final pack files whose first step number is at least {@code from}, and below {@code to}.
      *
-     * @param packs about how many they are
+     * @param packs their approximate number
      */
     record Span(long from, long to, int packs) {
         boolean has(PackRange range) {
@@ -31,7 +35,7 @@ record PackListing(BucketObjects objects, @Nullable List<Span> spans) {
         }
     }
 
-    /** One page of a listing. */
+    /** Fetches one page of a listing. */
     private interface Page<T> {
         List<T> get(String prefix, String after, int names) throws IOException;
     }
@@ -40,12 +44,20 @@ record PackListing(BucketObjects objects, @Nullable List<Span> spans) {
         return spans == null || range.interim() || spans.stream().anyMatch(span -> span.has(range));
     }
 
-    /** @param prefix {@link PackRange#PACKS} or {@link PackRange#VALUES} */
+    /**
+     * Lists the names of the current objects of the covered pack files.
+     *
+     * @param prefix {@link PackRange#PACKS} for blocks, or {@link PackRange#VALUES} for erasable values
+     */
     List<String> currentNames(String prefix) throws IOException {
         return list(prefix, objects::names, name -> name);
     }
 
-    /** @param prefix {@link PackRange#PACKS} or {@link PackRange#VALUES} */
+    /**
+     * Lists all object versions of the covered pack files.
+     *
+     * @param prefix {@link PackRange#PACKS} for blocks, or {@link PackRange#VALUES} for erasable values
+     */
     List<Version> versions(String prefix) throws IOException {
         return list(prefix, objects::versions, Version::name);
     }
@@ -54,7 +66,7 @@ record PackListing(BucketObjects objects, @Nullable List<Span> spans) {
         if (spans == null) {
             return page.get(prefix, "", Integer.MAX_VALUE);
         }
-        // Spans may overlap.
+        // A set removes the duplicates from overlapping spans.
         Set<T> found = new LinkedHashSet<>(page.get(prefix + "interim/", "", Integer.MAX_VALUE));
         String folder = prefix + "final/";
         for (Span span : spans) {
@@ -75,7 +87,7 @@ record PackListing(BucketObjects objects, @Nullable List<Span> spans) {
         return List.copyOf(found);
     }
 
-    /** A name directly before those of the packs that begin with a step. */
+    /** Returns a name that sorts directly before those of the pack files whose first step is {@code step}. */
     private static String before(String folder, long step) {
         return String.format(Locale.ROOT, "%s%016d", folder, step);
     }

@@ -6,10 +6,11 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Names a pack by the steps that it replaces.
+ * Identifies a pack file by the range of steps that it replaces.
  *
- * @param to the first step that it does not replace
- * @param interim whether it is small, and will be merged with others
+ * @param from the number of the first step, inclusive
+ * @param to the number of the step after the range
+ * @param interim whether the pack file is small, and will be merged into a final one
  */
 record PackRange(long from, long to, boolean interim) {
     static final String PACKS = "packs/";
@@ -17,7 +18,10 @@ record PackRange(long from, long to, boolean interim) {
 
     static final Pattern NAME = Pattern.compile("(?:values/)?packs/(interim|final)/([0-9]{16})-([0-9]{16})-[0-9]{9}");
 
-    /** The pack to which an object belongs, or null if no backup writes that name. */
+    /**
+     * Parses an object name into the pack file that it belongs to. Returns null if it is not the name of a pack file's
+     * object.
+     */
     static @Nullable PackRange of(String name) {
         Matcher parts = NAME.matcher(name);
         return parts.matches() && parts.group(2).compareTo(parts.group(3)) < 0
@@ -28,12 +32,12 @@ record PackRange(long from, long to, boolean interim) {
                 : null;
     }
 
-    /** The name of the object with its blocks, without the generation. */
+    /** Returns the name of the object with the pack file's blocks, without the generation. */
     String blocks() {
         return String.format(Locale.ROOT, "%s%s/%016d-%016d-", PACKS, interim ? "interim" : "final", from, to);
     }
 
-    /** The name of the object with its erasable values, without the generation. */
+    /** Returns the name of the object with the pack file's erasable values, without the generation. */
     String values() {
         return BucketObjects.VALUES + blocks();
     }

@@ -13,9 +13,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads one object of a pack, part by part. It fetches ranges, so its memory does not depend on the size of the pack.
+ * Reads one object of a pack file, part by part. It uses ranged reads, so its memory does not depend on the size of the
+ * object.
  *
- * <p>Threading: one thread.
+ * <p>Not thread-safe.
  */
 final class PackReader {
     private static final int RANGE_BYTES = 2 << 20;
@@ -27,28 +28,32 @@ final class PackReader {
     private long offset;
     private long partsRead;
 
-    /** The number of parts after the header. */
+    /** The number of parts that follow the header, as the header states it. */
     private long parts;
 
     interface Action<T> {
         T apply(PackReader reader) throws IOException;
     }
 
-    /** @param version null for the current one */
+    /**
+     * Creates a reader at the start of an object.
+     *
+     * @param version the version id, or null for the current version
+     */
     PackReader(BucketObjects objects, String name, @Nullable String version) {
         this.objects = objects;
         this.name = name;
         this.version = version;
     }
 
-    /** Reads the first part. */
+    /** Reads the header, which is the first part, and checks that it matches {@code range}. */
     PackHeader header(PackRange range) throws IOException {
         byte[] part = nextPart();
         parts = PackFormat.partsAfter(name, part);
         return PackFormat.header(name, range, part);
     }
 
-    /** Whether the header announces another part. */
+    /** Returns whether parts remain to be read, according to the header. */
     boolean hasNext() {
         return partsRead <= parts;
     }
@@ -58,7 +63,7 @@ final class PackReader {
         return BucketFormat.step(name, nextPart(), number, LENGTH_MAX);
     }
 
-    /** Reads a whole object with erasable values. */
+    /** Reads the whole object, which must be the one with the pack file's erasable values. */
     PackValues values(PackRange range) throws IOException {
         PackValues values = new PackValues(header(range), new ArrayList<>());
         while (hasNext()) {
@@ -67,7 +72,7 @@ final class PackReader {
         return values;
     }
 
-    /** Checks the checksums of all parts, and returns a new reader of the same version. */
+    /** Verifies the checksums of all parts, and returns a new reader at the start of the same object version. */
     PackReader checkAndRewind(PackRange range) throws IOException {
         header(range);
         while (hasNext()) {
@@ -84,24 +89,30 @@ final class PackReader {
         return part;
     }
 
-    /** Decrypts what {@link #nextStored} has returned last. */
+    /** Decrypts the part that {@link #nextStored} has just returned. */
     byte[] decrypt(byte[] stored) throws IOException {
         return objects.cipher().decrypt(name, partsRead - 1, stored);
     }
 
-    /** The next part, whatever its checksum. After a failure no further part can be found. */
+    /**
+     * Returns the next part as stored, without decrypting it or verifying its checksum. After an exception, the
+     * following parts cannot be located.
+     */
     byte[] nextStored() throws IOException {
-        int length = ByteBuffer.wrap(take(Integer.BYTES)).getInt();
+        int length = ByteBuffer.wrap(readBytes(Integer.BYTES)).getInt();
         if (length <= 0 || length > LENGTH_MAX) {
             throw endsEarly();
         }
-        byte[] part = take(length);
+        byte[] part = readBytes(length);
         partsRead++;
         return part;
     }
 
-    /** A length may be damaged, so the result is allocated only when its bytes have come. */
-    private byte[] take(int length) throws IOException {
+    /**
+     * Reads the next {@code length} bytes. The length may be corrupt, so the result is allocated only after that many
+     * bytes have arrived.
+     */
+    private byte[] readBytes(int length) throws IOException {
         List<ByteBuffer> pieces = new ArrayList<>();
         for (int left = length; left > 0; ) {
             if (!fetched.hasRemaining()) {

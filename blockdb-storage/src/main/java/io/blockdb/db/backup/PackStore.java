@@ -31,9 +31,10 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The packs as their writer knows them: which exist, which were compared with the ledgers, and which are damaged.
+ * Writes and checks pack files, and caches the writer's knowledge of them: which exist, which were recently compared
+ * with the ledgers, and which are corrupt.
  *
- * <p>Threading: one thread, but any may call {@link #damage}.
+ * <p>Confined to the maintenance thread, except for {@link #damage}.
  */
 final class PackStore {
     private static final Duration CHECK_VALIDITY = Duration.ofMinutes(5);
@@ -43,25 +44,31 @@ final class PackStore {
     private final BucketWriter writer;
     private final BucketPolicy policy;
 
-    /** Headers without their points. */
+    /** The cached headers of pack files, without their restore points. */
     private final Map<PackRange, PackHeader> bounds = new HashMap<>();
 
-    /** The packs that were found right, each with the time for which a delete may rely on that. */
+    /**
+     * The pack files that have passed {@link #check}, each with the remaining time for which a delete may rely on that
+     * result.
+     */
     private final Map<PackRange, Countdown> checked = new HashMap<>();
 
-    /** What is wrong, by the stem of the object. */
-    private final Map<String, String> damaged = new ConcurrentSkipListMap<>();
+    /** A description of each missing or corrupt object of a pack file, by its name without the generation. */
+    private final Map<String, String> corruptObjects = new ConcurrentSkipListMap<>();
 
-    /** The packs whose headers were in an archive class since the last listing. */
+    /** The pack files found in an archive storage class since the last listing. Their headers cannot be read. */
     private final Set<PackRange> archived = new HashSet<>();
 
     private volatile @Nullable String gap;
     private final ListingSchedule schedule;
 
-    /** What the listings so far have shown. */
+    /** The pack files found by the listings so far. */
     private PackCatalog catalog;
 
-    /** Whether the bucket may have changed since then by a write of this one. */
+    /**
+     * Whether {@link #catalog} must be refreshed by a listing, because this writer may have changed the pack files
+     * since.
+     */
     private boolean outdated = true;
 
     private long listedAtRestart;
@@ -79,13 +86,16 @@ final class PackStore {
         return outdated || listedAtRestart != writer.restarts() ? list() : catalog;
     }
 
-    /** As {@link #list}, with the slice of the old packs whose turn it is. */
+    /** Lists the pack files for a scrubbing round, including the next slice of the old ones. */
     PackCatalog listRound() throws IOException {
         schedule.beginRound(catalog);
         return list();
     }
 
-    /** Lists the packs again that the {@link ListingSchedule} names, and notes those that are missing or hidden. */
+    /**
+     * Lists the pack files that the {@link ListingSchedule} selects, records those that are missing or hidden, and
+     * returns the updated catalog.
+     */
     PackCatalog list() throws IOException {
         outdated = true;
         long restarts = writer.restarts();
@@ -96,16 +106,16 @@ final class PackStore {
         PackListing listing = listing();
         SortedSet<String> stored = new TreeSet<>(catalog.names());
         stored.removeIf(name -> listing.covers(Objects.requireNonNull(PackRange.of(name))));
-        Set<String> sound = new HashSet<>();
+        Set<String> visible = new HashSet<>();
         for (String prefix : List.of(PackRange.PACKS, PackRange.VALUES)) {
             List<String> current = listing.currentNames(prefix);
             stored.addAll(current);
-            sound.addAll(current);
+            visible.addAll(current);
             for (Version version : versionsIfNeeded(listing, prefix, stored)) {
                 if (!version.deleteMarker()) {
                     stored.add(version.name());
                     if (!version.latest()) {
-                        sound.remove(version.name());
+                        visible.remove(version.name());
                     }
                 }
             }
@@ -120,14 +130,14 @@ final class PackStore {
             }
             end = range.to();
             for (String stem : listing.covers(range) ? List.of(range.blocks(), range.values()) : List.<String>of()) {
-                if (!sound.contains(fresh.name(stem))) {
-                    damaged.put(stem, fresh.name(stem) + " is missing or hidden");
+                if (!visible.contains(fresh.name(stem))) {
+                    corruptObjects.put(stem, fresh.name(stem) + " is missing or hidden");
                 }
             }
         }
         Set<PackRange> needed = new HashSet<>(live);
         archived.clear();
-        damaged.keySet().removeIf(stem -> !needed.contains(PackRange.of(fresh.name(stem))));
+        corruptObjects.keySet().removeIf(stem -> !needed.contains(PackRange.of(fresh.name(stem))));
         bounds.keySet().retainAll(fresh.all());
         checked.keySet().retainAll(needed);
         gap = firstGap;
@@ -136,20 +146,26 @@ final class PackStore {
         return fresh;
     }
 
-    /** A backup without packs works without the right to list versions. */
+    /**
+     * Lists the object versions of pack files. Ignores a rejection if there are no pack files, because such a backup
+     * works without the permission to list versions.
+     */
     private static List<Version> versionsIfNeeded(PackListing listing, String prefix, Set<String> stored)
             throws IOException {
         try {
             return listing.versions(prefix);
-        } catch (Bucket.RefusedException refused) {
+        } catch (Bucket.RefusedException rejection) {
             if (!stored.isEmpty()) {
-                throw refused;
+                throw rejection;
             }
             return List.of();
         }
     }
 
-    /** What the next listing covers. Damage may come from a change elsewhere, so it covers all while any is known. */
+    /**
+     * Returns the listing to perform next. While any corruption is known, it covers all pack files, because the cause
+     * may be a change to other ones.
+     */
     PackListing listing() {
         if (damage() != null) {
             schedule.addAll();
@@ -157,15 +173,15 @@ final class PackStore {
         return schedule.next(catalog);
     }
 
-    /** Says that no replaced values are left in what {@link #listing} covers. */
+    /** Records that no superseded values objects remain in what {@link #listing} covers. */
     void cleaned() {
         schedule.cleaned();
     }
 
-    /** One thing that is wrong with the packs, or null. */
+    /** Describes one missing or corrupt pack file, or returns null if none is known. */
     @Nullable
     String damage() {
-        return damaged.values().stream().findFirst().orElse(gap);
+        return corruptObjects.values().stream().findFirst().orElse(gap);
     }
 
     boolean isChecked(PackRange range) {
@@ -173,20 +189,20 @@ final class PackStore {
     }
 
     boolean isDamaged(PackRange range) {
-        return damaged.containsKey(range.blocks()) || damaged.containsKey(range.values());
+        return corruptObjects.containsKey(range.blocks()) || corruptObjects.containsKey(range.values());
     }
 
-    void reportDamage(String stem, CorruptionException damage) {
-        damaged.put(stem, damage.file() + ": " + damage.reason());
+    void reportDamage(String stem, CorruptionException corruption) {
+        corruptObjects.put(stem, corruption.file() + ": " + corruption.reason());
     }
 
-    /** Returns null, and notes the damage, if neither object can be read. */
+    /** Reads a pack file's header. If neither of its objects is readable, records the corruption and returns null. */
     @Nullable
     PackHeader header(PackRange range) throws IOException {
         PackHeader header = catalog().header(range);
         if (header == null) {
             for (String stem : List.of(range.blocks(), range.values())) {
-                damaged.put(stem, catalog().name(stem) + " is missing or damaged");
+                corruptObjects.put(stem, catalog().name(stem) + " is missing or damaged");
             }
         } else {
             bounds.put(range, new PackHeader(header.start(), header.end(), List.of()));
@@ -194,13 +210,16 @@ final class PackStore {
         return header;
     }
 
-    /** As {@link #header}, for a caller that needs no points. */
+    /**
+     * Returns a pack file's header, from the cache if possible, so its restore points may be absent. Returns null if
+     * the header is unreadable.
+     */
     @Nullable
     PackHeader bounds(PackRange range) throws IOException {
         return bounds.containsKey(range) ? bounds.get(range) : header(range);
     }
 
-    /** Where the packs end, or null if the last one is damaged. */
+    /** Returns the boundary at which the pack files end, or null if the last one's header is unreadable. */
     @Nullable
     Boundary end() throws IOException {
         Set<PackRange> all = catalog().all();
@@ -210,7 +229,8 @@ final class PackStore {
         PackRange range = all.iterator().next();
         PackHeader last = boundsIfOnline(range);
         if (archived.contains(range)) {
-            // The last point of the packs stays beside them, and is too small for an archive.
+            // Use the last pack file's last restore point instead. It also remains as a separate object, which is too
+            // small to be archived.
             Point point = objects.newestPoint(each -> each.steps() <= range.to());
             if (point != null && point.steps() == range.to()) {
                 return Boundary.after(point);
@@ -223,17 +243,18 @@ final class PackStore {
     private @Nullable PackHeader boundsIfOnline(PackRange range) throws IOException {
         try {
             return archived.contains(range) ? null : bounds(range);
-        } catch (Bucket.RefusedException refused) {
-            refused.rethrowUnlessArchived();
+        } catch (Bucket.RefusedException rejection) {
+            rejection.rethrowUnlessArchived();
             archived.add(range);
             return null;
         }
     }
 
     /**
-     * The live packs that may have any of some numbers. A binary search reads few of them.
+     * Returns the live pack files whose range may contain any of {@code numbers}. A binary search reads only a few
+     * headers.
      *
-     * @param measure how many such numbers come before a boundary, such as the entries of a shard
+     * @param measure maps a boundary to the count of such numbers before it, for example to a shard's entry count
      */
     List<PackRange> having(SequenceSet numbers, ToLongFunction<Boundary> measure) throws IOException {
         Boundary end = end();
@@ -262,7 +283,10 @@ final class PackStore {
         return found;
     }
 
-    /** Writes the objects of a pack that are missing or damaged, and reads both back. */
+    /**
+     * Uploads those of a pack file's two objects that are missing or corrupt, the values first. Then reads both back,
+     * and compares them with the ledgers.
+     */
     void write(PackBuilder pack, boolean interim) throws IOException {
         PackHeader header = pack.finish();
         PackRange range = new PackRange(header.start().steps(), header.end().steps(), interim);
@@ -272,13 +296,13 @@ final class PackStore {
         schedule.add(range, before);
         bounds.remove(range);
         checked.remove(range);
-        if (!before.exists(range.values()) || damaged.containsKey(range.values())) {
+        if (!before.exists(range.values()) || corruptObjects.containsKey(range.values())) {
             objects.putPackValues(before.nextName(range.values()), pack.takeValues());
-            damaged.remove(range.values());
+            corruptObjects.remove(range.values());
         }
-        if (!before.exists(range.blocks()) || damaged.containsKey(range.blocks())) {
+        if (!before.exists(range.blocks()) || corruptObjects.containsKey(range.blocks())) {
             objects.putPack(before.nextName(range.blocks()), pack.takeBlocks(), policy.until(policy.packLock(interim)));
-            damaged.remove(range.blocks());
+            corruptObjects.remove(range.blocks());
         }
         if (!check(range)) {
             throw new IOException(objects.url() + " does not return the pack that was written: " + damage());
@@ -286,8 +310,8 @@ final class PackStore {
     }
 
     /**
-     * Whether no damage is known, and some packs were just compared with the ledgers. Only then may they replace
-     * objects.
+     * Returns whether the objects that the given pack files supersede may be deleted. That requires that no corruption
+     * is known, and that each of them has recently passed {@link #check}, which is run if necessary.
      */
     boolean canReplace(List<PackRange> packs) throws IOException {
         for (PackRange range : packs) {
@@ -299,20 +323,22 @@ final class PackStore {
         return damage() == null;
     }
 
-    /** Reads a pack, compares it with the ledgers, and returns whether it is right. */
+    /**
+     * Reads a pack file, compares it with the ledgers, and returns whether it is correct. Records any corruption found.
+     */
     boolean check(PackRange range) throws IOException {
         checked.remove(range);
         PackHeader header = null;
         PackValues values = null;
         try {
             header = catalog().read(range.blocks(), reader -> checkBlocks(range, reader));
-        } catch (CorruptionException damage) {
-            reportDamage(range.blocks(), damage);
+        } catch (CorruptionException corruption) {
+            reportDamage(range.blocks(), corruption);
         }
         try {
             values = catalog().values(range);
-        } catch (CorruptionException damage) {
-            reportDamage(range.values(), damage);
+        } catch (CorruptionException corruption) {
+            reportDamage(range.values(), corruption);
         }
         if (header == null || values == null) {
             return false;
@@ -321,7 +347,8 @@ final class PackStore {
         if (!values.header().start().ends().equals(header.start().ends())
                 || !values.header().end().ends().equals(header.end().ends())
                 || !checkValues(range, values)) {
-            damaged.put(range.values(), catalog().name(range.values()) + " does not have the values of its pack");
+            corruptObjects.put(
+                    range.values(), catalog().name(range.values()) + " does not have the values of its pack");
             return false;
         }
         Countdown recent = new Countdown(policy.clock());
@@ -350,7 +377,10 @@ final class PackStore {
         return header;
     }
 
-    /** Also removes erased values, which a writer that was held up may have brought back. */
+    /**
+     * Returns whether a pack file contains all erasable values that the ledgers have in its range. Also removes from it
+     * any values that the ledgers have erased, which a stalled writer may have uploaded again.
+     */
     boolean checkValues(PackRange range, PackValues stored) throws IOException {
         List<End> last = stored.header().end().ends();
         boolean erased = false;
@@ -382,7 +412,7 @@ final class PackStore {
         return found != null && Arrays.equals(own.value(), found.value()) && Arrays.equals(own.salt(), found.salt());
     }
 
-    /** Writes the next generation of a pack's values, and deletes the others. */
+    /** Uploads the next generation of a pack file's erasable values, and deletes the other generations. */
     void replaceValues(PackRange range, PackValues values) throws IOException {
         PackCatalog known = catalog();
         String name = known.nextName(range.values());

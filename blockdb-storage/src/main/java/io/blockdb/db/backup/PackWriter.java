@@ -14,12 +14,12 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which pack to write next. Packing, merging and repairing all write blocks from the ledgers. From the bucket
- * they take only the restore points, and where steps end.
+ * Chooses and builds the next pack file. Packing, merging and repairing all read the blocks from the ledgers. From the
+ * bucket they take only the restore points and the step boundaries.
  *
- * <p>Each method writes at most one pack, and returns whether there may be more to do.
+ * <p>Each method writes at most one pack file. A boolean result says whether there may be more to do.
  *
- * <p>Threading: one thread.
+ * <p>Confined to the maintenance thread.
  */
 final class PackWriter {
     private final BucketObjects objects;
@@ -28,7 +28,7 @@ final class PackWriter {
     private final BucketPolicy policy;
     private final ObjectAges ages;
 
-    /** The first point after the packs, which tells the age of the steps there. */
+    /** The first restore point after the pack files, cached because it gives the age of the oldest unpacked steps. */
     private @Nullable Point oldest;
 
     PackWriter(BucketObjects objects, SourceLedgers ledgers, PackStore packs, BucketPolicy policy) {
@@ -39,7 +39,7 @@ final class PackWriter {
         this.ages = new ObjectAges(objects, policy);
     }
 
-    /** Packs the steps after the last pack, if they are many or old. */
+    /** Packs the steps after the last pack file, if their number or age has reached the policy's limit. */
     boolean packIfDue(Point newest) throws IOException {
         Boundary start = packs.end();
         if (start == null || start.steps() >= newest.steps()) {
@@ -59,7 +59,7 @@ final class PackWriter {
                 && pack(newest);
     }
 
-    /** Packs steps after the last pack. There must be some. */
+    /** Writes one pack file of the steps after the last pack file. There must be at least one such step. */
     boolean pack(Point newest) throws IOException {
         Boundary start = packs.end();
         if (start != null) {
@@ -77,7 +77,10 @@ final class PackWriter {
         packs.write(pack, pack.size() < policy.packBytes() / 2);
     }
 
-    /** Merges the first interim packs, if they are many or old, or no more can follow them. */
+    /**
+     * Merges the first run of interim pack files into a final one, if their number or age has reached the policy's
+     * limit, or a final pack file follows them.
+     */
     boolean mergeIfDue() throws IOException {
         List<PackRange> rest = packs.catalog().live().stream()
                 .dropWhile(range -> !range.interim())
@@ -107,14 +110,14 @@ final class PackWriter {
         return true;
     }
 
-    /** Writes the first pack again that is damaged or missing. */
+    /** Rebuilds the first pack file that is corrupt or missing. */
     void repair(Point newest) throws IOException {
         List<PackRange> live = packs.list().live();
         for (int i = 0; i < live.size(); i++) {
             PackRange range = live.get(i);
             boolean gap = range.from() > (i == 0 ? 0 : live.get(i - 1).to());
             if (gap || packs.isDamaged(range)) {
-                packs.check(range); // Its other object may be damaged too.
+                packs.check(range); // Check both objects of the pack file, because the other one may be corrupt too.
                 PackHeader header = gap ? null : packs.header(range);
                 if (header != null) {
                     PackBuilder pack = new PackBuilder(ledgers, header.start());
@@ -128,7 +131,10 @@ final class PackWriter {
         }
     }
 
-    /** Fills the gap before a pack, or replaces one that has no header left. */
+    /**
+     * Fills the gap before the pack file at {@code index}, or rebuilds that pack file if its header is lost. The
+     * boundaries come from the neighbouring pack files.
+     */
     private void repairFromNeighbours(List<PackRange> live, int index, boolean gap, Point newest) throws IOException {
         PackHeader before = index == 0 ? null : packs.bounds(live.get(index - 1));
         if (index > 0 && before == null) {
@@ -152,7 +158,10 @@ final class PackWriter {
         }
     }
 
-    /** Goes from point to point towards a limit, and from step to step where points are further apart. */
+    /**
+     * Builds a pack file from {@code start} towards {@code limit}, until {@code enough} holds. It advances by restore
+     * points, and by single steps where the points are further apart.
+     */
     private PackBuilder walk(Boundary start, Boundary limit, Predicate<PackBuilder> enough) throws IOException {
         PackBuilder pack = new PackBuilder(ledgers, start);
         Predicate<PackBuilder> ends = enough.and(built -> built.end().steps() > start.steps());
@@ -179,9 +188,10 @@ final class PackWriter {
     }
 
     /**
-     * Adds all steps before a boundary but the last. From a damaged step on, it divides the blocks into new steps.
+     * Extends the pack file step by step, up to the last step before {@code target}, which it leaves out. From a
+     * corrupt step on, it chooses new step boundaries.
      *
-     * @return whether the last one may follow
+     * @return whether the caller may add that last step; false if the pack file is large enough
      */
     private boolean approach(PackBuilder pack, Boundary target, Predicate<PackBuilder> enough) throws IOException {
         boolean intact = true;

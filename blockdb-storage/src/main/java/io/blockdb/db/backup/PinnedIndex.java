@@ -17,10 +17,11 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * One version of the index, whose SSTables can be copied until this is closed. A writer in this process keeps them. A
- * writer in another process may delete them at any time, so a read-only database opens them all first.
+ * Pins one version of the index, so that its SSTables can be copied until this object is closed. If this process is the
+ * writer, a reference count keeps the files. A writer in another process may delete them at any time, so a read-only
+ * database opens them all first.
  *
- * <p>Threading: one thread.
+ * <p>Not thread-safe.
  */
 final class PinnedIndex implements Closeable {
     private final FileSystem fileSystem;
@@ -28,7 +29,7 @@ final class PinnedIndex implements Closeable {
     private final Path root;
     private final LiveSstables tables;
 
-    /** By file number. Empty if this process is the writer. */
+    /** The open SSTables, by file number. Empty if this process is the writer. */
     private final Map<Long, ReadableFile> opened = new HashMap<>();
 
     private PinnedIndex(FileSystem fileSystem, Path root, LiveSstables tables) {
@@ -38,7 +39,7 @@ final class PinnedIndex implements Closeable {
         this.tables = tables;
     }
 
-    /** Pins the current version of the database in a directory. */
+    /** Pins the current index version of the database in the directory {@code root}. */
     static PinnedIndex of(FileSystem fileSystem, Path root, OpenLedger open, boolean readOnly) throws IOException {
         while (true) {
             LiveSstables tables = open.index().state().tables();
@@ -52,7 +53,7 @@ final class PinnedIndex implements Closeable {
                 }
                 return pinned;
             } catch (NoSuchFileException gone) {
-                // If a compaction has deleted the file, there is a newer version.
+                // If a compaction has deleted the SSTable, a refresh finds a newer index version to try.
                 pinned.close();
                 open.refresh();
                 if (open.index().state().tables().version().number()
@@ -77,7 +78,8 @@ final class PinnedIndex implements Closeable {
     }
 
     /**
-     * Gives a file the content of one SSTable, and says how. A link never replaces a file that has bytes of its own.
+     * Makes {@code to} a copy of one SSTable, and returns whether it was hard-linked, copied, or kept because it was
+     * already equal. An existing independent copy is never replaced by a link.
      */
     CopyMode copy(long fileNumber, Path to, boolean mayLink) throws IOException {
         Path from = SstableFormat.path(root, fileNumber);
@@ -94,7 +96,10 @@ final class PinnedIndex implements Closeable {
         }
     }
 
-    /** The name may be gone by now. It may also belong to another file, if the index was rebuilt. */
+    /**
+     * Hard-links an SSTable, and returns whether the link has the pinned content. The path may have been deleted
+     * meanwhile, or may belong to another file if the index was rebuilt.
+     */
     private boolean linkIfSame(Path from, ReadableFile content, Path to) throws IOException {
         try {
             return copies.link(from, to) && copies.same(content, to);

@@ -10,34 +10,39 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Repeats the requests of a restore while the bucket is unavailable.
+ * Retries the requests of a restore or a verification with exponential backoff while the bucket is unavailable, for at
+ * most 15 minutes.
  *
- * <p>Threading: any thread.
+ * <p>Thread-safe.
  */
 final class RequestRetry {
-    private static final Duration PATIENCE = Duration.ofMinutes(15);
+    private static final Duration TIMEOUT = Duration.ofMinutes(15);
     private static final Duration FIRST_PAUSE = Duration.ofMillis(100);
     private static final Duration LONGEST_PAUSE = Duration.ofSeconds(15);
 
-    private final Consumer<String> notes;
-    private final Countdown quiet = new Countdown(Environment.system().clock()::instant);
+    private final Consumer<String> messages;
+    private final Countdown untilNextMessage =
+            new Countdown(Environment.system().clock()::instant);
 
-    /** Runs from the first failure after the last success, so that the waits of several threads do not add up. */
-    private final Countdown patience = new Countdown(Environment.system().clock()::instant);
+    /**
+     * The retry timeout. It starts at the first failure after a success, and is shared so that the waits of several
+     * threads do not add up.
+     */
+    private final Countdown timeout = new Countdown(Environment.system().clock()::instant);
 
     private final AtomicBoolean noted = new AtomicBoolean();
     private volatile boolean failing;
 
-    RequestRetry(Consumer<String> notes) {
-        this.notes = notes;
+    RequestRetry(Consumer<String> messages) {
+        this.messages = messages;
     }
 
     <T extends @Nullable Object> T send(BucketObjects.Request<T> request) throws IOException {
         for (long pause = FIRST_PAUSE.toMillis(); ; pause = Math.min(2 * pause, LONGEST_PAUSE.toMillis())) {
             try {
-                T answer = request.send();
+                T response = request.send();
                 failing = false;
-                return answer;
+                return response;
             } catch (Bucket.UnavailableException e) {
                 failed(e);
             }
@@ -50,24 +55,24 @@ final class RequestRetry {
         }
     }
 
-    /** Passes a message on to the user, unless an earlier call has done that. */
+    /** Shows a message to the user, on the first call only. */
     void noteOnce(String message) {
         if (!noted.getAndSet(true)) {
-            notes.accept(message);
+            messages.accept(message);
         }
     }
 
     private synchronized void failed(Bucket.UnavailableException cause) throws IOException {
         if (!failing) {
             failing = true;
-            patience.start(PATIENCE);
+            timeout.start(TIMEOUT);
         }
-        if (patience.hasEnded()) {
+        if (timeout.hasEnded()) {
             throw cause;
         }
-        if (quiet.hasEnded()) {
-            quiet.start(Duration.ofMinutes(1));
-            notes.accept("waiting for the bucket, at most " + PATIENCE.toMinutes() + " minutes in all: "
+        if (untilNextMessage.hasEnded()) {
+            untilNextMessage.start(Duration.ofMinutes(1));
+            messages.accept("waiting for the bucket, at most " + TIMEOUT.toMinutes() + " minutes in all: "
                     + cause.getMessage());
         }
     }

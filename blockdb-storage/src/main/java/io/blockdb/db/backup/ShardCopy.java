@@ -28,11 +28,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One ledger in a backup of all shards: a data directory without an index. It is copied block by block, because the
- * replicas of a shard have the same blocks in different files. It is open only during a call, so that many shards take
- * little memory.
+ * One shard's ledger in a snapshot backup of all shards: a data directory without an index. It is copied block by
+ * block, because a shard's replicas have the same blocks in different files. The ledger is open only during each call,
+ * so that many shards need little memory.
  *
- * <p>Threading: one thread.
+ * <p>Not thread-safe.
  */
 public final class ShardCopy {
     private final Path backup;
@@ -44,15 +44,19 @@ public final class ShardCopy {
     private final List<BackupFormat.File> filesBefore;
     private final MissingValueCheck values = new MissingValueCheck();
 
-    /** The end of what this run or the earlier backup has read back. */
+    /** The end of the blocks that this run, or the earlier backup, has read back and verified. */
     private LedgerPoint checked;
 
     private @Nullable Checkpoint checkpoint;
-    private String notSigned = "";
+    private String unsignedReason = "";
     private long bytesCopied;
     private long valuesLeftOut;
 
-    /** @param before the shard in the earlier backup, or null */
+    /**
+     * Prepares the copy of a shard in the directory {@code backup}.
+     *
+     * @param before the shard's description in the earlier backup, or null if there is none
+     */
     ShardCopy(Path backup, int shard, Options options, BackupSource source, BackupFormat.@Nullable Shard before) {
         this.backup = backup;
         this.root = backup.resolve(name(shard));
@@ -65,7 +69,10 @@ public final class ShardCopy {
         this.checkpoint = before == null ? null : before.checkpoint();
     }
 
-    /** The name of a shard's directory. No data directory has it, so nothing opens the backup as a database. */
+    /**
+     * Returns the name of a shard's directory in the backup. It differs from the layout of a data directory, so the
+     * backup cannot be opened as a database.
+     */
     public static String name(int shard) {
         return "shard-" + shard;
     }
@@ -84,7 +91,7 @@ public final class ShardCopy {
         return Objects.requireNonNullElse(ledger.head(), Ledger.GENESIS);
     }
 
-    /** Throws unless the first blocks of the shard begin with what the copy has. */
+    /** Throws unless the existing copy is intact, and is a prefix of the shard's first {@code blocks} blocks. */
     void checkContinues(long blocks) throws IOException {
         for (BackupFormat.File file : filesBefore) {
             Path path = root.resolve(file.name());
@@ -112,7 +119,8 @@ public final class ShardCopy {
     }
 
     /**
-     * Reads what the earlier backup has. The replicas have other files, so a damaged one cannot be mended from them.
+     * Verifies the blocks of the earlier backup. Corruption is not repaired, because the replicas store their blocks in
+     * different files.
      */
     private void checkEarlier(Ledger ledger) throws IOException {
         if (!checked.isGenesis()) {
@@ -125,10 +133,13 @@ public final class ShardCopy {
                 .hash();
     }
 
-    /** Fetches what the copy lacks of the first blocks, reads it back, and compares it with their checkpoint. */
+    /**
+     * Extends the copy to {@code blocks} blocks, reads the new ones back, and compares the Merkle root with the shard's
+     * checkpoint.
+     */
     void extend(long blocks) throws IOException {
         BackupSource.Signed signed = source.announce(backup.toString(), blocks);
-        notSigned = signed.notSigned();
+        unsignedReason = signed.notSigned();
         try (DataDirectory directory = DataDirectory.open(fileSystem, root, false, true);
                 Ledger ledger = open(directory)) {
             while (end(ledger).blocks() < blocks) {
@@ -140,14 +151,14 @@ public final class ShardCopy {
             readBack(ledger, blocks);
             String note = signed.note();
             if (note != null) {
-                keep(Checkpoint.parse(note), ledger, directory.keys());
+                storeCheckpoint(Checkpoint.parse(note), ledger, directory.keys());
             }
         } catch (MalformedException e) {
             throw new IOException(label + " has sent no valid checkpoint: " + e.getMessage(), e);
         }
     }
 
-    /** A wrong block must not get into the copy, because nothing removes it. */
+    /** Verifies a block, and then appends it. The copy is never truncated, so an invalid block would stay in it. */
     private void append(Ledger ledger, LedgerBlock block) throws IOException {
         block.checkFollows(end(ledger));
         block.checkEntriesRoot();
@@ -169,8 +180,11 @@ public final class ShardCopy {
         checked = ledger.pointAt(blocks);
     }
 
-    /** The checkpoint also becomes the anchor of the copy, where {@code verify} and {@code export} find it. */
-    private void keep(Checkpoint signed, Ledger ledger, Path keys) throws IOException {
+    /**
+     * Checks a checkpoint against the copy's Merkle root, and stores it in the copy's {@code keys/ANCHOR}, where
+     * {@code verify} and {@code export} find it.
+     */
+    private void storeCheckpoint(Checkpoint signed, Ledger ledger, Path keys) throws IOException {
         Hash found = ledger.tree().rootAt(signed.treeSize());
         if (!found.equals(signed.root())) {
             throw new CorruptionException(
@@ -185,13 +199,13 @@ public final class ShardCopy {
         checkpoint = signed;
     }
 
-    /** Whether the copy has an erasure for each value that it lacks. */
+    /** Returns whether the copy has an erasure entry for each value that it lacks. */
     boolean isExplained() {
         return values.unexplained().isEmpty();
     }
 
     boolean isSigned() {
-        return notSigned.isEmpty();
+        return unsignedReason.isEmpty();
     }
 
     BackupFormat.Shard describe() throws IOException {
@@ -217,7 +231,7 @@ public final class ShardCopy {
                 checked.blocks(),
                 checked.entries(),
                 checkpoint == null ? 0 : checkpoint.treeSize(),
-                notSigned,
+                unsignedReason,
                 kept,
                 0,
                 content.files().size() - kept,

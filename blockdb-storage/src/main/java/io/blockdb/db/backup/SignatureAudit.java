@@ -19,16 +19,19 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the checkpoints of one ledger in a backup with trusted keys. While the blocks pass, it notes where each key
- * was added, and the roots at which a key list ends keys. So the ledger itself replaces a proof of consistency.
+ * Verifies the checkpoints of one backed-up ledger against trusted keys. A retired key is valid only for the history
+ * that leads to its <i>end</i>: the tree size and root that the key list records for it. As the blocks stream past,
+ * this class records the Merkle root at each such size, so the ledger itself takes the place of a consistency proof. It
+ * also records the block that added each key.
  *
- * <p>Threading: one thread.
+ * <p>Not thread-safe.
  */
 public final class SignatureAudit {
     /**
-     * For a checkpoint that is known to lead to the end of its keys. A restore relies on none of its extension lines.
+     * The policy for a checkpoint that is already known to be consistent with the end of its retired keys. It accepts
+     * unproved extension lines too, because a restore relies on none of them.
      */
-    private static final RetiredKeyPolicy PROVED = new RetiredKeyPolicy() {
+    private static final RetiredKeyPolicy ASSUME_CONSISTENT = new RetiredKeyPolicy() {
         @Override
         public boolean leadsTo(Checkpoint checkpoint, KeyEnd end) {
             return true;
@@ -43,52 +46,68 @@ public final class SignatureAudit {
     private final Map<VerifierKey, Long> addedAt = new LinkedHashMap<>();
 
     /**
-     * The checkpoints that lead to the end of their keys. Roots are not handed on, because a second read may differ.
+     * The checkpoints that {@link #verify} has found consistent with the end of their keys. A second pass inherits
+     * these but not the recorded roots, because it may read different blocks.
      */
-    private final Set<Checkpoint> proved;
+    private final Set<Checkpoint> acceptedCheckpoints;
 
-    /** @param trusted the verifiers of any ledgers */
+    /**
+     * Creates an audit for a first pass.
+     *
+     * @param trusted the trusted verifiers, which may include those of other ledgers
+     */
     public SignatureAudit(List<CheckpointVerifier> trusted) {
         this(trusted, new HashSet<>());
     }
 
-    /** @param proved shared with an earlier read of the same backup, which may have gone further */
-    SignatureAudit(List<CheckpointVerifier> trusted, Set<Checkpoint> proved) {
+    /**
+     * Creates an audit that shares its results with another pass.
+     *
+     * @param acceptedCheckpoints the checkpoints accepted by an earlier pass over the same backup, which may have read
+     *     further
+     */
+    SignatureAudit(List<CheckpointVerifier> trusted, Set<Checkpoint> acceptedCheckpoints) {
         this.endSizes = trusted.stream()
                 .flatMap(verifier -> verifier.ends().stream())
                 .map(KeyEnd::size)
                 .collect(Collectors.toSet());
-        this.proved = proved;
+        this.acceptedCheckpoints = acceptedCheckpoints;
     }
 
-    /** Takes an entry of {@code _keys}. */
+    /** Records that the block at {@code height} has an entry for this key in {@code _keys}. */
     void named(VerifierKey key, long height) {
         addedAt.putIfAbsent(key, height);
     }
 
-    /** Takes the tree after each block. */
+    /** Records the Merkle root if a retired key ends at the tree's current size. Call it after each block. */
     void grown(MerkleTree tree) {
         if (endSizes.contains(tree.size())) {
             roots.put(tree.size(), tree.root());
         }
     }
 
-    /** The keys that the ledger names, including retired ones. */
+    /** Returns the public keys recorded in the ledger so far, including retired ones. */
     public List<VerifierKey> keys() {
         return List.copyOf(addedAt.keySet());
     }
 
-    /** Whether {@link #verify} may accept a checkpoint once all blocks have passed. */
+    /**
+     * Returns whether a checkpoint's signatures are valid, assuming that it is consistent with the end of any retired
+     * key. {@link #verify} checks that assumption after all blocks have been read.
+     */
     static boolean mayAccept(Checkpoint checkpoint, CheckpointVerifier verifier) {
         try {
-            verifier.forThePast(PROVED).verify(checkpoint);
+            verifier.forThePast(ASSUME_CONSISTENT).verify(checkpoint);
             return true;
         } catch (ProofException e) {
             return false;
         }
     }
 
-    /** The end to which a checkpoint must lead; null if none. */
+    /**
+     * Returns the end of the retired key with which a checkpoint must be consistent. Returns null if no such end
+     * applies, or the checkpoint is invalid.
+     */
     static @Nullable KeyEnd endFor(Checkpoint checkpoint, CheckpointVerifier verifier) {
         try {
             return verifier.endFor(checkpoint);
@@ -98,15 +117,16 @@ public final class SignatureAudit {
     }
 
     /**
-     * Checks a checkpoint whose root is that of the blocks. If they end before a retired key does, the verifier's own
-     * policy decides.
+     * Verifies the signatures of a checkpoint whose root the caller has already checked against the blocks. If a
+     * retired key has signed it, the blocks must lead to that key's end. If they stop before that end, the verifier's
+     * own policy decides.
      */
     public void verify(Checkpoint checkpoint, CheckpointVerifier verifier) throws ProofException {
         KeyEnd end = verifier.endFor(checkpoint);
         Hash root = end == null ? null : roots.get(end.size());
-        if (end == null || proved.contains(checkpoint) || Objects.equals(end.root(), root)) {
-            verifier.forThePast(PROVED).verify(checkpoint);
-            proved.add(checkpoint);
+        if (end == null || acceptedCheckpoints.contains(checkpoint) || Objects.equals(end.root(), root)) {
+            verifier.forThePast(ASSUME_CONSISTENT).verify(checkpoint);
+            acceptedCheckpoints.add(checkpoint);
         } else if (root == null) {
             verifier.verify(checkpoint);
         } else {
@@ -122,8 +142,8 @@ public final class SignatureAudit {
     }
 
     /**
-     * Names the keys of the ledger that have signed a checkpoint and are not trusted, and says what to do. Empty if
-     * there are none.
+     * Returns a message that names the untrusted keys of the ledger that have signed a checkpoint, as after a key
+     * rotation, and advises the operator. Returns an empty string if there are none.
      */
     public String rotation(Checkpoint checkpoint, CheckpointVerifier verifier) {
         String added = addedAt.entrySet().stream()

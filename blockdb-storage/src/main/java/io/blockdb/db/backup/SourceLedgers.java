@@ -16,21 +16,25 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * The ledgers from which steps and packs are written.
+ * The database's ledgers, from which the steps and pack files of a continuous backup are written.
  *
- * <p>Threading: any thread.
+ * <p>Thread-safe.
  *
- * @param url of the backup, for messages
+ * @param cuts takes consistent cross-shard snapshots
+ * @param url the backup's URL, for messages
  */
 public record SourceLedgers(List<BackupShard> shards, BackupSource.Cuts cuts, String url) {
-    /** Some blocks, the erasable values that were moved out of them, and where the ledgers end after them. */
+    /**
+     * Consecutive blocks of each shard, with the erasable values that were moved out of them, each ledger's end after
+     * them, and their total size in bytes.
+     */
     record Slice(List<List<LedgerBlock>> blocks, List<Values> values, List<End> ends, int bytes) {}
 
     int count() {
         return shards.size();
     }
 
-    /** Takes a closed cut, and returns how many blocks each ledger has in it. */
+    /** Takes a consistent cross-shard snapshot, and returns each shard's block count in it. */
     List<Long> cut() throws IOException {
         return cuts.take().stream().map(height -> height + 1).toList();
     }
@@ -44,8 +48,11 @@ public record SourceLedgers(List<BackupShard> shards, BackupSource.Cuts cuts, St
                 .allMatch(shard -> ends.get(shard).blocks() >= sizes.get(shard));
     }
 
-    /** Reads the blocks after some ends, until the ledgers have these sizes or a block fills the room. */
-    Slice read(List<End> from, List<Long> sizes, int room) throws IOException {
+    /**
+     * Reads and verifies the blocks after {@code from}, until each shard reaches its block count in {@code sizes}, or
+     * the total reaches {@code maxBytes}. The last block may exceed that limit.
+     */
+    Slice read(List<End> from, List<Long> sizes, int maxBytes) throws IOException {
         List<List<LedgerBlock>> blocks = new ArrayList<>();
         List<Values> values = new ArrayList<>();
         List<End> ends = new ArrayList<>();
@@ -55,7 +62,7 @@ public record SourceLedgers(List<BackupShard> shards, BackupSource.Cuts cuts, St
             blocks.add(new ArrayList<>());
             values.add(new Values(end.entries()));
             Iterator<byte[]> frames = Collections.emptyIterator();
-            while (end.blocks() < sizes.get(shard) && bytes < room) {
+            while (end.blocks() < sizes.get(shard) && bytes < maxBytes) {
                 if (!frames.hasNext()) {
                     frames = shards.get(shard)
                             .syncedFrames(end.blocks(), sizes.get(shard))
@@ -75,9 +82,11 @@ public record SourceLedgers(List<BackupShard> shards, BackupSource.Cuts cuts, St
         return new Slice(blocks, values, ends, bytes);
     }
 
-    /** Returns the bytes of the block and its values. */
+    /**
+     * Moves a block's erasable values into {@code values}, and returns the size of the block and those values in bytes.
+     */
     private static int moveValues(LedgerBlock block, Values values) throws IOException {
-        // A wrong block must not get into the bucket, where it would replace a right one.
+        // Verify first, because a corrupt block in a pack file would replace an intact one in the bucket.
         block.checkEntriesRoot();
         block.checkValues();
         int bytes = block.frameLength();
@@ -92,7 +101,10 @@ public record SourceLedgers(List<BackupShard> shards, BackupSource.Cuts cuts, St
         return bytes;
     }
 
-    /** Throws unless the ledgers have the blocks with which an object of the bucket ends. */
+    /**
+     * Throws unless each ledger contains the block at which an object in the bucket ends, and so has the same history
+     * up to there.
+     */
     void requireOurs(List<End> inBucket) throws IOException {
         if (inBucket.size() != count()) {
             throw otherHistory("its number of ledgers is " + inBucket.size() + ", not " + count());
@@ -125,7 +137,10 @@ public record SourceLedgers(List<BackupShard> shards, BackupSource.Cuts cuts, St
                         shards.get(shard).syncedFrames(blocks - 1, blocks).get(0)));
     }
 
-    /** The last end of a block, up to a limit, at which a ledger has at most some entries. */
+    /**
+     * Returns the end of a shard's longest prefix that has at most {@code entries} entries and does not go beyond
+     * {@code limit}. Uses a binary search.
+     */
     End endBefore(int shard, long entries, End limit) throws IOException {
         End low = limit.entries() <= entries ? limit : End.NONE;
         for (long high = limit.blocks(); high - low.blocks() > 1; ) {

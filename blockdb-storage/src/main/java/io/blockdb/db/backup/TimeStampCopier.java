@@ -18,8 +18,9 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 
 /**
- * Copies the time stamps that a server keeps for ever, because nobody can make them again. They have the same names in
- * a data directory and in every backup. It finds damage; an audit finds forgery.
+ * Copies RFC 3161 timestamps into and out of snapshot backups. A server keeps them for ever, because they cannot be
+ * recreated. They have the same names in a data directory and in every backup. The checks here detect corruption; only
+ * an audit detects forgery.
  */
 public final class TimeStampCopier {
 
@@ -30,10 +31,11 @@ public final class TimeStampCopier {
     private TimeStampCopier() {}
 
     /**
-     * Copies the stamps of the first blocks of a ledger from a data directory into a copy, and checks those that are
-     * there.
+     * Copies the timestamps for the first {@code blocks} blocks of a ledger from a data directory into a snapshot
+     * backup, and checks those that the backup already has.
      *
-     * @throws BackupRefusedException if one is damaged, and the data directory is not known to have it intact
+     * @throws BackupRefusedException if a timestamp is missing or corrupt, and the data directory is not known to have
+     *     it intact
      */
     static void backUp(Environment environment, Path from, Path to, LedgerId ledger, long blocks) throws IOException {
         Bucket source = Buckets.directory(environment, from);
@@ -65,7 +67,10 @@ public final class TimeStampCopier {
         }
     }
 
-    /** Undoes {@link #backUp}. A damaged stamp must not stop a restore, so it is reported and left out. */
+    /**
+     * Copies a ledger's timestamps from a snapshot backup into a restored directory. A missing or corrupt timestamp is
+     * reported to {@code lost} and skipped, so that it does not stop the restore.
+     */
     public static void restore(Environment environment, Path from, Path to, RestoreReport ledger, LossReport lost)
             throws IOException {
         Bucket copy = Buckets.directory(environment, from);
@@ -98,24 +103,26 @@ public final class TimeStampCopier {
         return Inventory.parse(file == null ? "" : BucketNote.decode(inventoryName(ledger), file));
     }
 
-    private static SortedSet<String> names(Inventory listed, LedgerId ledger, long blocks, List<Bucket> places)
+    private static SortedSet<String> names(Inventory listed, LedgerId ledger, long blocks, List<Bucket> buckets)
             throws IOException {
         SortedSet<String> names = new TreeSet<>(listed.items().keySet());
-        for (Bucket place : places) {
-            names.addAll(names(place));
+        for (Bucket bucket : buckets) {
+            names.addAll(names(bucket));
         }
         names.removeIf(name -> !isOf(name, ledger, blocks));
         return names;
     }
 
-    /** Whether a name is that of a stamp of the first blocks of a ledger. */
+    /**
+     * Returns whether {@code name} is the name of a timestamp of this ledger that covers at most {@code blocks} blocks.
+     */
     static boolean isOf(String name, LedgerId ledger, long blocks) {
         return NAME.matcher(name).matches()
                 && name.startsWith(ANCHORS + ledger + "/")
                 && Long.parseLong(name.substring(name.lastIndexOf('/') + 1)) <= blocks;
     }
 
-    /** The names of the stamps of all ledgers. */
+    /** Lists the names of the timestamps of all ledgers. */
     static List<String> names(Bucket bucket) throws IOException {
         return bucket.list(ANCHORS, "", Integer.MAX_VALUE).stream()
                 .filter(NAME.asMatchPredicate())

@@ -11,29 +11,30 @@ import java.time.InstantSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The lease that keeps a copy of a database from writing to the backup of the original.
+ * The lease that admits one process at a time to a continuous backup. It keeps a clone or a restored copy of a database
+ * from writing to the original's backup.
  *
  * <p>The lease is a numbered object ({@link BucketNote}). Its holder renews it by creating the next number with a
- * conditional write, so two writers never both succeed. The object names the database and has a random token that
- * exists only in the holder's memory, because a cloned machine has all of the original's files and hence its name.
+ * conditional write, so two writers never both succeed. The object contains the database's name, and a random token
+ * that identifies the holding process. A server never stores its token in its files, because a cloned machine has all
+ * of them, and hence also the name.
  *
  * <p>A writer that does not hold the lease watches it:
- *
  * <ol>
- *   <li>It takes the lease over once the object has stayed unchanged for the expiry time. It measures that with its own
- *       monotonic clock, so no clocks need to agree. The {@link LeaseObservation} survives restarts; otherwise a
- *       server in a crash loop would never finish the wait.
+ *   <li>The writer takes the lease over once the object has stayed unchanged for the expiry time. It measures that with
+ *       its own monotonic clock, so no clocks need to agree. The {@link LeaseObservation} survives restarts; otherwise
+ *       a server in a crash loop would never finish the wait.
  *   <li>Any change restarts the wait, even a release. A single change proves nothing, because the last request of a
- *       crashed process may still arrive. Only a lease that is already released at the first look is free at once.
+ *       crashed process may still arrive. Only a lease that is already released when it is first read is free at once.
  *   <li>A dead process has at most one such write outstanding, because it derives each number from the object that it
- *       has last read. So a second renewal by the same process under this writer's name proves that a clone is
- *       running, and the host then forbids every takeover until an operator intervenes.
+ *       has last read. So a second renewal by the same process under this writer's name proves that a clone is running,
+ *       and the host then forbids every takeover until an operator intervenes.
  * </ol>
  *
  * <p>The members of a cluster share a name, and pass the lease on without waiting ({@link BackupHost#inherits}).
  * {@code BackupLeaseTest} has an example of each rule, and {@code BackupSimulationTest} checks them under faults.
  *
- * <p>Threading: any thread.
+ * <p>Thread-safe.
  */
 final class WriterLease {
     private static final Duration RENEWAL = Duration.ofSeconds(10);
@@ -41,8 +42,8 @@ final class WriterLease {
     private static final Duration SLOW_RENEWAL = Duration.ofMinutes(1);
 
     /**
-     * Also applies to a holder with another name, so that a restarting server gets its lease back before a restored
-     * copy.
+     * The expiry time of a lease that is renewed only once a minute. It also applies if the holder has another name, so
+     * that a restarting server gets its lease back before a restored copy can take it.
      */
     private static final Duration SLOW_EXPIRY = Duration.ofMinutes(3);
 
@@ -55,27 +56,30 @@ final class WriterLease {
 
     private Role role = Role.UNKNOWN;
 
-    /** The highest number that this writer has tried to create. */
-    private long attempted = -1;
+    /** The highest lease number that this writer has tried to create, or -1 if none. */
+    private long highestAttempted = -1;
 
     private String writtenToken = "";
 
-    /** Whether the bucket has kept a replaced lease object. Frequent renewals would then fill it. */
+    /**
+     * Whether the bucket has failed to delete the previous lease object. The lease is then renewed slowly, because
+     * frequent renewals would fill the bucket.
+     */
     private boolean oldObjectsRemain;
 
-    /** Null unless this writer is waiting for the lease to expire. */
+    /** The current wait for another holder's lease to expire, or null if this writer is not waiting. */
     private @Nullable Wait wait;
 
-    /** How this writer stood to the lease when it last read the object. */
+    /** This writer's relation to the lease when it last read the lease object. */
     private enum Role {
-        /** It has not read the object since it was created, or since another member became the leader. */
+        /** The writer has not read the lease since its start, or since the last leader change or release. */
         UNKNOWN,
-        /** The object belongs to this server or its cluster. */
+        /** This server or its cluster holds the lease. */
         HOLDER,
         OBSERVER
     }
 
-    /** An observation, and the time of the monotonic clock at which it was accurate. */
+    /** An observation of the lease, and the monotonic clock's time at which it was accurate. */
     private record Wait(LeaseObservation observation, Instant observedAt) {
         LeaseObservation at(Instant time) {
             return observation.after(Duration.between(observedAt, time));
@@ -86,7 +90,7 @@ final class WriterLease {
         this.objects = objects;
         this.host = host;
         this.monotonicClock = policy.monotonicClock();
-        // The wall clock also counts the time for which the machine was suspended.
+        // Use the wall clock for renewals, because it also advances while the machine is suspended.
         this.untilRenewal = new Countdown(policy.clock());
     }
 
@@ -94,7 +98,11 @@ final class WriterLease {
         return untilRenewal.hasEnded();
     }
 
-    /** @throws BackupInUseException unless this writer holds the lease or may take it */
+    /**
+     * Reads the lease, and checks that this writer holds it or may take it.
+     *
+     * @throws BackupInUseException if it may not
+     */
     synchronized void requireFree() throws IOException {
         BucketNote unused = readFree();
     }
@@ -106,9 +114,13 @@ final class WriterLease {
         return note;
     }
 
-    /** @param requestedAt when the read began. A slow response must not count as time without a renewal */
+    /**
+     * Updates the role and the wait from a lease object, and throws unless this writer holds the lease or may take it.
+     *
+     * @param requestedAt when the read began, so that a slow response does not count as time without a renewal
+     */
     private void requireFree(BucketNote note, Instant requestedAt) throws IOException {
-        boolean firstLook = role == Role.UNKNOWN;
+        boolean firstRead = role == Role.UNKNOWN;
         role = isOurs(note) ? Role.HOLDER : Role.OBSERVER;
         if (role == Role.HOLDER) {
             endWait();
@@ -116,7 +128,7 @@ final class WriterLease {
         }
         untilRenewal.end();
         requireTakeoverAllowed();
-        if (isReleased(note) && (firstLook || wait == null)) {
+        if (isReleased(note) && (firstRead || wait == null)) {
             endWait();
             return;
         }
@@ -134,12 +146,15 @@ final class WriterLease {
         }
     }
 
-    /** Also ends the wait, so that the clone's earlier renewals cannot revoke the permission of an operator. */
+    /**
+     * Throws if the host forbids a takeover. That also discards the wait, so that a clone's earlier renewals are not
+     * counted again after an operator has allowed the takeover.
+     */
     private void requireTakeoverAllowed() throws BackupInUseException {
-        String refusal = host.takeoverForbidden();
-        if (refusal != null) {
+        String reason = host.takeoverForbidden();
+        if (reason != null) {
             endWait();
-            throw new BackupInUseException(refusal, null);
+            throw new BackupInUseException(reason, null);
         }
     }
 
@@ -150,14 +165,17 @@ final class WriterLease {
 
     private boolean isOurs(BucketNote note) throws IOException {
         if (note.damaged() != null) {
-            return note.number() == attempted;
+            return note.number() == highestAttempted;
         }
         if (!hasOurName(note)) {
             return false;
         }
         String token = LeaseHolder.parse(note.text()).token();
-        // A snapshot that includes the memory has the token too, but has not written the later objects.
-        return !token.isEmpty() && token.equals(host.token()) ? note.number() <= attempted : host.inherits(token);
+        // A clone of the machine's memory has the same token, but has not attempted the lease numbers written since the
+        // cloning.
+        return !token.isEmpty() && token.equals(host.token())
+                ? note.number() <= highestAttempted
+                : host.inherits(token);
     }
 
     private boolean hasOurName(BucketNote note) throws IOException {
@@ -165,13 +183,14 @@ final class WriterLease {
     }
 
     /**
-     * Releases up to 0.5.0 also take a corrupt object for a released one, and a writer without a token follows them.
+     * Returns whether the lease is released. A writer without a token also treats a corrupt lease as released, as
+     * releases up to 0.5.0 do.
      */
     private boolean isReleased(BucketNote note) {
         return note.text().isEmpty() && (note.damaged() == null || host.token().isEmpty());
     }
 
-    /** Continues the wait if the object is unchanged, and otherwise begins a new one. */
+    /** Returns the current wait if the lease object is unchanged, and otherwise a new wait that begins now. */
     private Wait observe(BucketNote note) throws IOException {
         Instant now = monotonicClock.instant();
         LeaseObservation before = wait != null ? wait.at(now) : host.savedLeaseObservation();
@@ -213,7 +232,7 @@ final class WriterLease {
                 + " If it has lost its data, stop it and restore the backup";
     }
 
-    /** Takes the lease, or renews it if that is due. */
+    /** Acquires the lease, or renews it if that is due. */
     synchronized void renew() throws IOException {
         if (isDue()) {
             replace(readFree());
@@ -221,8 +240,8 @@ final class WriterLease {
     }
 
     /**
-     * Renews the lease if this writer holds it. If the object is missing it writes none, because the bucket may be
-     * empty.
+     * Renews the lease if this writer holds it, and renewal is due or the token has changed. Writes nothing if the
+     * lease object is missing, because the bucket may have been emptied.
      */
     synchronized void keep() throws IOException {
         if (role == Role.HOLDER && (isDue() || !writtenToken.equals(host.token()))) {
@@ -238,11 +257,11 @@ final class WriterLease {
     private void replace(BucketNote note) throws IOException {
         String token = host.token();
         LeaseHolder self = new LeaseHolder(host.name(), token, token.isEmpty() || oldObjectsRemain);
-        attempted = Math.max(attempted, note.number() + 1);
+        highestAttempted = Math.max(highestAttempted, note.number() + 1);
         oldObjectsRemain = !note.replace(objects, self.text()) && note.number() >= 0;
         if (role != Role.HOLDER) {
-            // The conditional write also succeeds if the holder has renewed twice meanwhile, and has deleted this
-            // number again.
+            // Read the lease back. The conditional write also succeeds if the holder has renewed twice meanwhile, and
+            // has deleted this number again.
             requireFree();
         }
         writtenToken = token;
@@ -250,15 +269,15 @@ final class WriterLease {
     }
 
     /**
-     * Stops renewing, because another member may lead for a while. A wait for an unchanged object goes on, because
-     * frequent elections would otherwise prevent its end.
+     * Stops renewing the lease, because another member may lead for a while. A wait for the lease's expiry continues,
+     * because frequent elections would otherwise keep it from ever finishing.
      */
     synchronized void forget() {
         untilRenewal.end();
         role = Role.UNKNOWN;
     }
 
-    /** Lets the next writer begin at once. */
+    /** Releases the lease if this server or its cluster holds it, so that the next writer can begin at once. */
     synchronized void release() throws IOException {
         forget();
         BucketNote note = read();

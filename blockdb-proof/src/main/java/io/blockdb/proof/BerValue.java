@@ -8,10 +8,11 @@ import java.util.HexFormat;
 import java.util.List;
 
 /**
- * One value of ASN.1 in the basic encoding (X.690), and a cursor over the values in it. Authorities send indefinite
- * lengths, long forms of short lengths, and strings in pieces. What this class writes is in the distinguished encoding.
+ * An ASN.1 value in the Basic Encoding Rules (BER, X.690), and a cursor over the values nested in it. Parsing accepts
+ * BER, because time-stamping authorities send indefinite lengths, long forms of short lengths, and constructed strings.
+ * Encoding produces the Distinguished Encoding Rules (DER).
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class BerValue {
     static final int BOOLEAN = 0x01;
@@ -22,7 +23,7 @@ final class BerValue {
     static final int TIME = 0x18;
     static final int SEQUENCE = 0x30;
     static final int SET = 0x31;
-    /** The constructed value {@code [0]}; add n for {@code [n]}. */
+    /** The tag of the context-specific, constructed field {@code [0]}. Add n for the field {@code [n]}. */
     static final int FIELD = 0xa0;
 
     private static final int CONSTRUCTED = 0x20;
@@ -45,7 +46,7 @@ final class BerValue {
         this.position = body;
     }
 
-    /** The one sequence that the bytes are. */
+    /** Parses bytes that consist of exactly one SEQUENCE, and returns a cursor over its elements. */
     static BerValue sequence(byte[] bytes) throws MalformedException {
         BerValue all = new BerValue(bytes, 0, 0, 0, bytes.length);
         BerValue only = all.next(SEQUENCE);
@@ -53,7 +54,7 @@ final class BerValue {
         return only;
     }
 
-    /** Encodes a value whose content is these parts. */
+    /** Returns the DER encoding of a value with the given tag, whose content is the concatenation of {@code parts}. */
     static byte[] encode(int tag, byte[]... parts) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         out.write(tag);
@@ -71,12 +72,12 @@ final class BerValue {
         return position < end;
     }
 
-    /** Whether the next value has this tag. */
+    /** Returns whether there is a next value with the given tag, without consuming it. */
     boolean at(int tag) {
         return hasNext() && (bytes[position] & 0xff) == tag;
     }
 
-    /** The next value, which must have this tag. */
+    /** Consumes and returns the next value, which must have the given tag. */
     BerValue next(int tag) throws MalformedException {
         if (!at(tag)) {
             throw new MalformedException("expected the tag 0x%02x at byte %s, found %s"
@@ -85,7 +86,7 @@ final class BerValue {
         return next();
     }
 
-    /** The next value, whatever it is. */
+    /** Consumes and returns the next value, whatever its tag. */
     BerValue next() throws MalformedException {
         int start = position;
         if (end - start < 2 || (bytes[start] & 0x1f) == 0x1f) {
@@ -124,7 +125,7 @@ final class BerValue {
         return new BerValue(bytes, depth + 1, start, from, position);
     }
 
-    /** The next value, a string of bytes, which may come in pieces. */
+    /** Consumes an OCTET STRING and returns its bytes. The pieces of a constructed string are concatenated. */
     byte[] octets() throws MalformedException {
         if (!at(OCTETS | CONSTRUCTED)) {
             return next(OCTETS).content();
@@ -136,24 +137,27 @@ final class BerValue {
         return all.toByteArray();
     }
 
-    /** The next value if it is a boolean, otherwise false. Some write that default out. */
+    /**
+     * Consumes and returns an optional BOOLEAN, or returns false if the next value is not one. DER omits the default
+     * FALSE, but some encoders write it.
+     */
     boolean flag() throws MalformedException {
         return at(BOOLEAN) && !Arrays.equals(next().content(), new byte[1]);
     }
 
-    /** Passes over an optional value. */
+    /** Skips the next value if it has the given tag. */
     void skip(int tag) throws MalformedException {
         if (at(tag)) {
             next();
         }
     }
 
-    /** The next value, an object identifier, as the hex digits of its content. */
+    /** Consumes an OBJECT IDENTIFIER, and returns its content bytes in lower-case hex. */
     String oid() throws MalformedException {
         return HexFormat.of().formatHex(next(OID).content());
     }
 
-    /** The next value, an integer. */
+    /** Consumes and returns an INTEGER. */
     BigInteger integer() throws MalformedException {
         int start = position;
         byte[] digits = next(INTEGER).content();
@@ -163,24 +167,27 @@ final class BerValue {
         return new BigInteger(digits);
     }
 
-    /** Fails if a value is left. */
+    /** Checks that all nested values have been consumed. */
     void end() throws MalformedException {
         if (hasNext()) {
             throw new MalformedException("expected nothing more at byte " + position);
         }
     }
 
-    /** The bytes after tag and length. */
+    /** Returns a copy of this value's content, without the tag and length. */
     byte[] content() {
         return Arrays.copyOfRange(bytes, body, end);
     }
 
-    /** The bytes with tag and length, as they came. */
+    /** Returns a copy of this value exactly as it was received, including the tag and length. */
     byte[] encoded() {
         return Arrays.copyOfRange(bytes, begin, (bytes[begin + 1] & 0xff) == INDEFINITE ? end + 2 : end);
     }
 
-    /** This value under a tag, with definite and shortest lengths, and with its sets in order. */
+    /**
+     * Re-encodes this value in DER under the given tag: lengths are definite and minimal, and the elements of sets are
+     * sorted.
+     */
     byte[] distinguished(int tag) throws MalformedException {
         if ((tag & CONSTRUCTED) == 0) {
             return encode(tag, content());

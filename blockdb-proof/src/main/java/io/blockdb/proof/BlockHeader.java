@@ -36,21 +36,25 @@ public record BlockHeader(
         LedgerId ledgerId,
         Hash previousHash,
         Hash entriesRoot) {
-    /** Length in bytes. */
+    /** The length of an encoded header in bytes. */
     public static final int LENGTH = 112;
 
-    /** Offset of the previous block's hash. */
+    /** The offset of the previous block's hash in an encoded header, in bytes. */
     public static final int PREVIOUS_HASH_OFFSET = 48;
 
-    /** The layout's version, the last byte of the magic. */
+    /** The version of the header layout, which is stored as the last byte of the magic number. */
     public static final int VERSION = 1;
 
-    /** "BDB", the first three bytes. */
+    /** The first three bytes of every header: "BDB" in ASCII. */
     private static final int MAGIC = 0x424442;
 
     private static final long ENTRY_COUNT_MAX = 0xffff_ffffL;
 
-    /** @throws IllegalArgumentException if the numbers violate a rule of LEDGER.md */
+    /**
+     * Creates a header, and checks the rules that need no other block.
+     *
+     * @throws IllegalArgumentException if the fields violate a rule of LEDGER.md
+     */
     public BlockHeader {
         String problem = problem(entryCount, height, firstSequence, timestamp, previousHash);
         if (problem != null) {
@@ -59,9 +63,9 @@ public record BlockHeader(
     }
 
     /**
-     * Parses a header.
+     * Parses the encoded header that begins at {@code offset}.
      *
-     * @throws MalformedException if a rule is violated, or {@code length} is not 112
+     * @throws MalformedException if a rule of LEDGER.md is violated, or {@code length} is not 112
      */
     public static BlockHeader parse(byte[] array, int offset, int length) throws MalformedException {
         if (length != LENGTH) {
@@ -98,10 +102,10 @@ public record BlockHeader(
     }
 
     /**
-     * Reads the number of entries from an encoded header without creating an object, for walks over many headers.
+     * Reads the number of entries from an encoded header without allocating, for scans over many headers.
      *
-     * @return -1 unless the 112 bytes have the magic, these numbers, and at least one entry; {@link #parse} then
-     *     reports the reason
+     * @return the entry count, or -1 unless the header has the right magic number, the given height and first sequence,
+     *     and at least one entry; use {@link #parse} to diagnose a malformed header
      */
     public static long entryCount(byte[] array, int offset, long height, long firstSequence) {
         long entryCount = BigEndian.u32(array, offset + 4);
@@ -142,7 +146,7 @@ public record BlockHeader(
         return number < 0 || number > EntryLeaf.NUMBER_MAX;
     }
 
-    /** The header's 112 bytes. */
+    /** Encodes the header into a new array of 112 bytes. */
     public byte[] encode() {
         byte[] header = new byte[LENGTH];
         encode(header, 0);
@@ -161,9 +165,12 @@ public record BlockHeader(
         entriesRoot.copyTo(target, offset + 80);
     }
 
-    /** The block's hash: the hash of a leaf of the ledger tree with this header as its data. */
+    /**
+     * Computes the block's hash, which is the Merkle leaf hash of the encoded header. The block hashes are thus the
+     * leaves of the ledger tree.
+     */
     public Hash hash() {
-        // The first byte stays zero: the prefix of a leaf. A single update of the digest is faster than two.
+        // Byte 0 stays 0x00, the RFC 6962 leaf prefix. Hashing prefix and header in one update is faster than in two.
         byte[] leaf = new byte[1 + LENGTH];
         encode(leaf, 1);
         MessageDigest digest = Sha256.digest();

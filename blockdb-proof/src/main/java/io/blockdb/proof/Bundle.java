@@ -11,71 +11,78 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Evidence that all of a transaction has happened (LEDGER.md, section Bundle). It has no values of clients. An instance
- * has the right form, but {@link BundleVerifier} checks whether it is valid.
+ * A proof that a transaction was committed and wrote exactly the listed entries (LEDGER.md, section Bundle). It
+ * contains the digests of the written values, but not the values. An instance is only well-formed; use
+ * {@link BundleVerifier} to check that it is valid.
  *
- * @param parts the home, and then the other ledgers in the order of the decision
+ * @param parts one part for each ledger of the transaction: first the home ledger, which stores the commit record, and
+ *     then the others in the order in which that record lists them
  */
 public record Bundle(List<Part> parts) {
 
-    /** Version of the JSON form. */
+    /** The version of the bundle's JSON format. */
     public static final int VERSION = 1;
 
     /**
-     * What a transaction has written in one ledger. The arrays are not copied and must not be changed.
+     * The entries that a transaction wrote in one ledger, with their inclusion proof. The arrays are not copied and
+     * must not be changed.
      *
-     * @param outcome the receipt of its entry in {@code _tx}
-     * @param previous leaf data of the entry before its batch, if only that shows where the batch begins; otherwise
-     *     null
-     * @param entries leaf data of its writes, in order
-     * @param path proves that the block contains all these, one after the other
+     * @param outcome the receipt of the transaction's entry in {@code _tx}, which directly follows the writes
+     * @param previous leaf data of the entry before the writes, if it is needed to prove where their batch begins;
+     *     otherwise null
+     * @param entries leaf data of the writes, in ledger order
+     * @param path the Merkle range proof that {@code previous}, the entries and the outcome are adjacent in their block
      */
     public record Part(Receipt outcome, byte @Nullable [] previous, List<byte[]> entries, List<Hash> path) {
 
-        /** Copies the lists. */
+        /** Creates a part with immutable copies of the lists. */
         public Part {
             entries = List.copyOf(entries);
             path = List.copyOf(path);
         }
 
-        /** The same part with the receipt of its outcome under another checkpoint. */
+        /**
+         * Returns a copy of this part with another receipt of the same outcome, such as one under a newer checkpoint.
+         */
         public Part withOutcome(Receipt other) {
             return new Part(other, previous, entries, path);
         }
 
-        /** The sequence at which its writes begin. */
+        /** Returns the sequence of the part's first write, or of the outcome if there are no writes. */
         public long firstSequence() {
             return outcome.sequence() - entries.size();
         }
 
         /**
-         * The same part, which also shows the entry before its writes.
+         * Returns a copy of this part that also proves the entry directly before its writes, and thereby where their
+         * batch begins.
          *
-         * @param before a valid receipt of that entry
+         * @param before a valid receipt of that preceding entry, which must be in the same block
          */
         public Part withPrevious(Receipt before) {
             long size = outcome.blockHeader().entryCount();
-            // Each set bit of an index stands for one subtree to the left of it.
+            // Replace the hashes to the left of the range. There is one for each set bit of the range's first index.
             List<Hash> wider = new InclusionProof(before.entryIndex(), size, before.entryPath()).leftSiblings();
             wider.addAll(path.subList(Long.bitCount(before.entryIndex() + 1), path.size()));
             return new Part(outcome, before.entry(), entries, wider);
         }
 
         /**
-         * Builds a part.
+         * Builds the part for a transaction's outcome from the block that contains it. For a plain commit, the part
+         * includes the preceding entry of the block, if there is one.
          *
          * @param outcome a valid receipt of an entry in {@code _tx}
-         * @param block leaf data of all entries of its block
+         * @param block leaf data of all entries of the outcome's block
          */
         public static Part of(Receipt outcome, List<byte[]> block) throws MalformedException {
             return of(outcome, block, BundleVerifier.isPlainCommit(outcome));
         }
 
         /**
-         * Builds a part that shows a batch and nothing of the one before it.
+         * Builds the part for one batch, without disclosing any entry of the preceding batch.
          *
-         * @param last a valid receipt of the entry that follows its writes
-         * @param block leaf data of all entries of its block
+         * @param last a valid receipt of the batch's last entry, which follows the writes
+         * @param block leaf data of all entries of that entry's block
          */
         public static Part ofBatch(Receipt last, List<byte[]> block) throws MalformedException {
             return of(last, block, false);
@@ -105,12 +112,12 @@ public record Bundle(List<Part> parts) {
                     outcome, previous == null ? null : CanonicalBase64.decode(previous, "previous"), entries, path);
         }
 
-        /** The JSON form: one object without white space. */
+        /** Returns the part as one JSON object without white space. */
         public String toJson() {
             return JsonWriter.toText(this::write);
         }
 
-        /** Writes the JSON form in UTF-8, without holding it in memory. The stream stays open. */
+        /** Streams the part as JSON in UTF-8, without holding the whole text in memory. Does not close the stream. */
         public void writeJson(OutputStream out) throws IOException {
             JsonWriter.write(out, this::write);
         }
@@ -124,7 +131,11 @@ public record Bundle(List<Part> parts) {
         }
     }
 
-    /** @throws IllegalArgumentException if there is no part */
+    /**
+     * Creates a bundle with an immutable copy of the list.
+     *
+     * @throws IllegalArgumentException if there is no part
+     */
     public Bundle {
         parts = List.copyOf(parts);
         if (parts.isEmpty()) {
@@ -136,7 +147,10 @@ public record Bundle(List<Part> parts) {
         return EntryLeaf.parse(data, 0, data.length);
     }
 
-    /** Whether JSON begins as a bundle does. No receipt begins so. */
+    /**
+     * Returns whether the JSON begins with the field {@code bundle}, which distinguishes a bundle from a receipt. The
+     * rest of the JSON is not checked.
+     */
     public static boolean isBundle(byte[] json) {
         try {
             new JsonReader(new String(json, UTF_8)).field('{', "bundle");
@@ -147,10 +161,10 @@ public record Bundle(List<Part> parts) {
     }
 
     /**
-     * Parses the JSON form, strictly: exactly the fields of LEDGER.md, in their order.
+     * Parses a bundle strictly: the JSON must have exactly the fields of LEDGER.md, in that order.
      *
-     * @param json UTF-8
-     * @throws MalformedException if the JSON has another form
+     * @param json the JSON text in UTF-8
+     * @throws MalformedException if the JSON is not a well-formed bundle
      */
     public static Bundle parse(byte[] json) throws MalformedException {
         JsonReader reader = new JsonReader(JsonReader.decode(json));
@@ -166,12 +180,12 @@ public record Bundle(List<Part> parts) {
         return new Bundle(parts);
     }
 
-    /** The JSON form: one object without white space. */
+    /** Returns the bundle as one JSON object without white space. */
     public String toJson() {
         return JsonWriter.toText(this::write);
     }
 
-    /** Writes the JSON form in UTF-8, without holding it in memory. The stream stays open. */
+    /** Streams the bundle as JSON in UTF-8, without holding the whole text in memory. Does not close the stream. */
     public void writeJson(OutputStream out) throws IOException {
         JsonWriter.write(out, this::write);
     }

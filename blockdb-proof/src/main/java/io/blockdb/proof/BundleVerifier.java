@@ -9,9 +9,10 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Checks bundles with only the verifier keys: the steps of LEDGER.md, section Bundle. No I/O, no clock.
+ * Checks a {@link Bundle} offline, by the steps of LEDGER.md, section Bundle. It needs only the public keys, and uses
+ * no I/O and no clock.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class BundleVerifier {
     private static final String TABLE = "_tx";
@@ -19,15 +20,19 @@ public final class BundleVerifier {
 
     private BundleVerifier() {}
 
-    /** Like {@link #verify(Bundle, Keyring)}, if a signature of any of these keys is enough for its ledger. */
+    /**
+     * Checks a bundle with a threshold of one: in each ledger, a signature by any of that ledger's keys is enough. See
+     * {@link #verify(Bundle, Keyring)}.
+     */
     public static ProvedTransaction verify(Bundle bundle, List<VerifierKey> keys) throws ProofException {
         return verify(bundle, new Keyring(List.of(new Signer(keys)), 1));
     }
 
     /**
-     * Checks a bundle. The caller compares the id of the result with the one that it expects.
+     * Checks a bundle, and returns the transaction that it proves. The caller must check that the result has the
+     * expected transaction id.
      *
-     * @throws ProofException if the bundle is not valid; it names the failed step
+     * @throws ProofException if the bundle is not valid; the exception names the failed step
      */
     public static ProvedTransaction verify(Bundle bundle, Keyring keys) throws ProofException {
         Bundle.Part home = bundle.parts().get(0);
@@ -51,7 +56,10 @@ public final class BundleVerifier {
         return new ProvedTransaction(new String(id, UTF_8), List.copyOf(parts));
     }
 
-    /** Whether this is the commit of a ledger without shards, which has neither a number of entries nor a digest. */
+    /**
+     * Returns whether the receipt's value is a plain commit, {@code {"outcome":"committed"}}. A ledger without shards
+     * writes this form, which has neither an entry count nor a digest. Does not verify the receipt.
+     */
     public static boolean isPlainCommit(Receipt outcome) {
         return Arrays.equals(outcome.value(), PLAIN_COMMIT);
     }
@@ -78,10 +86,11 @@ public final class BundleVerifier {
     }
 
     /**
-     * Checks that the entries of a part, and then its outcome, end one batch. The outcome may be of any table. That the
-     * batch has no earlier entries is proved only if it begins its block, or if the part has {@code previous}.
+     * Checks that a part's entries, followed by its outcome entry, are the end of one atomic batch. The outcome entry
+     * may belong to any table. The batch is proved to have no earlier entries only if the entries begin their block, or
+     * if the part has {@code previous}.
      *
-     * @throws ProofException if the part is not valid; it names the failed step
+     * @throws ProofException if the part is not valid; the exception names the failed step
      */
     public static ProvedTransaction.Part verifyBatch(Bundle.Part part, Keyring keys) throws ProofException {
         ProvedEntry last = ReceiptVerifier.verify(part.outcome(), keys.of(part.outcome()));

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 final class CanonicalBase64 {
     private CanonicalBase64() {}
 
-    /** Returns the bytes, or null if the text is not canonical base64. */
+    /** Returns the decoded bytes, or null if the text is not canonical base64. */
     static byte @Nullable [] decode(String text) {
         byte[] bytes;
         try {
@@ -16,12 +16,17 @@ final class CanonicalBase64 {
         } catch (IllegalArgumentException e) {
             return null;
         }
-        // Only a last group of one or two bytes has several forms: without padding, or with unused bits that are set.
+        // Only a final group of one or two bytes has non-canonical encodings: without padding, or with unused bits set.
         byte[] last = Arrays.copyOfRange(bytes, bytes.length - bytes.length % 3, bytes.length);
         return text.length() == (bytes.length + 2) / 3 * 4 && text.endsWith(encode(last)) ? bytes : null;
     }
 
-    /** @throws MalformedException if the text is not canonical base64 */
+    /**
+     * Decodes canonical base64.
+     *
+     * @param what the name of the field, for the error message
+     * @throws MalformedException if the text is not canonical base64
+     */
     static byte[] decode(String text, String what) throws MalformedException {
         byte[] bytes = decode(text);
         if (bytes == null) {

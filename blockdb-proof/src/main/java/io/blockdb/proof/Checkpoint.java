@@ -10,28 +10,29 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A checkpoint: the size and the root of a ledger, in the form of a signed note (C2SP signed-note and tlog-checkpoint;
+ * A checkpoint: a ledger's block count and Merkle root, as a signed note (C2SP signed-note and tlog-checkpoint;
  * LEDGER.md, section Ledger tree and checkpoint).
  *
  * <pre>
  *   blockdb/f5b165224a58b791df6af1d8303e61cd          the origin
  *   12                                                number of blocks
  *   A1R59bgP7OsCSpmi0vIcsR7e4otwmfY5RdLhlOZkJkU=      root of the ledger tree
- *                                                     further lines may stand before this one; they are signed, and ignored
+ *                                                     a blank line; signed extension lines may precede it
  *   — blockdb/f5b1… bDIixWxl…                         key name, base64(key_id || signature); 1 to 64 such lines
  * </pre>
  *
- * <p>An instance has the right form. {@link CheckpointVerifier} checks the signatures. Immutable, compared by its text.
+ * <p>An instance is only well-formed; use {@link CheckpointVerifier} to check its signatures. Instances are immutable,
+ * and equal if their complete notes are equal, including the signature lines.
  */
 public final class Checkpoint {
-    /** The most signature lines that a note may have. */
+    /** The maximum number of signature lines in a checkpoint. */
     public static final int SIGNATURES_MAX = 64;
 
     private static final String DASH = SignedNote.DASH;
 
     private static final int KEY_ID_LENGTH = SignedNote.KEY_ID_LENGTH;
 
-    /** Proofs that follow each other mostly have the same note. */
+    /** A one-element cache for {@link #parse(String)}, because consecutive proofs usually share their checkpoint. */
     private static volatile @Nullable Checkpoint lastParsed;
 
     private final SignedNote parsed;
@@ -47,7 +48,8 @@ public final class Checkpoint {
     }
 
     /**
-     * Signs a checkpoint. The caller must know that it may be signed.
+     * Signs a checkpoint with one or more private keys. The caller must ensure that the tree may be signed: it is
+     * durable, and extends every tree signed before.
      *
      * @param treeSize number of blocks, 0 to 2^53 - 1
      * @param keys the private keys; each adds one signature line, in this order
@@ -66,7 +68,8 @@ public final class Checkpoint {
     }
 
     /**
-     * Has the holder of a key sign a checkpoint, and checks the signature. The caller must know that it may be signed.
+     * Signs a checkpoint through a {@link KeyHolder}, and verifies the returned signature. The caller must ensure that
+     * the tree may be signed: it is durable, and extends every tree signed before.
      *
      * @param treeSize number of blocks, 0 to 2^53 - 1
      * @throws IOException if the holder cannot sign, or its signature is invalid
@@ -76,7 +79,10 @@ public final class Checkpoint {
         return sign(key, text(key.origin(), treeSize, root), holder);
     }
 
-    /** As {@link #sign(VerifierKey, long, Hash, KeyHolder)}, with the extension line of a proof of state. */
+    /**
+     * Signs the checkpoint of a state proof, which has the confirmation of a table's root as its extension line.
+     * Otherwise behaves like {@link #sign(VerifierKey, long, Hash, KeyHolder)}.
+     */
     public static Checkpoint sign(
             VerifierKey key, long treeSize, Hash root, StateConfirmation confirmation, KeyHolder holder)
             throws IOException {
@@ -84,8 +90,10 @@ public final class Checkpoint {
     }
 
     /**
-     * Signs the same tree with the extension line of an evidence file, which has only a hash.
+     * Creates the seal of an evidence file: a new checkpoint of the same tree, signed by one key, with the extension
+     * line {@code evidence HASH}.
      *
+     * @param contents the hash of the sealed data
      * @hidden
      */
     @Internal
@@ -94,7 +102,8 @@ public final class Checkpoint {
     }
 
     /**
-     * Whether this is what {@link #seal} makes of a checkpoint. It does not check the signature.
+     * Returns whether this checkpoint has the text that {@link #seal} produces for {@code sealed} and {@code contents},
+     * and exactly one signature line. Does not verify the signature.
      *
      * @hidden
      */
@@ -104,7 +113,10 @@ public final class Checkpoint {
                 && parsed.signatures().size() == 1;
     }
 
-    /** Signs the same tree with one extension line. The caller must have checked what the line says. */
+    /**
+     * Returns a new checkpoint of the same tree with one extension line, signed only by {@code key}. The signature
+     * vouches for the line, so the caller must have checked that the line is true.
+     */
     public Checkpoint withExtension(String line, VerifierKey key, KeyHolder holder) throws IOException {
         if (line.isEmpty() || line.contains("\n")) {
             throw new IllegalArgumentException("an extension must be one line without its line feed, and not empty");
@@ -143,19 +155,19 @@ public final class Checkpoint {
     }
 
     /**
-     * Parses a note.
+     * Parses a checkpoint without verifying its signatures.
      *
-     * @param note the whole note, UTF-8
-     * @throws MalformedException if any rule of its form is violated
+     * @param note the complete signed note in UTF-8
+     * @throws MalformedException if the note is not well-formed
      */
     public static Checkpoint parse(byte[] note) throws MalformedException {
         return parse(SignedNote.decode(note));
     }
 
     /**
-     * Parses a note.
+     * Parses a checkpoint without verifying its signatures.
      *
-     * @throws MalformedException if any rule of its form is violated
+     * @throws MalformedException if the note is not well-formed
      */
     public static Checkpoint parse(String note) throws MalformedException {
         Checkpoint checkpoint = lastParsed;
@@ -168,10 +180,9 @@ public final class Checkpoint {
     }
 
     /**
-     * This checkpoint with the signatures of another one that says the same.
+     * Returns this checkpoint with the signature lines of {@code other} added, except those that it already has.
      *
-     * @throws IllegalArgumentException if the other one is about another tree, or there would be more than 64
-     *     signatures
+     * @throws IllegalArgumentException if the signed texts differ, or there would be more than 64 signatures
      */
     public Checkpoint withSignaturesOf(Checkpoint other) {
         if (!Arrays.equals(signedText, other.signedText)) {
@@ -191,28 +202,28 @@ public final class Checkpoint {
         }
     }
 
-    /** The ledger to which the checkpoint belongs. */
+    /** Returns the name and id of the ledger to which the checkpoint belongs. */
     public Origin origin() {
         return origin;
     }
 
-    /** Number of blocks. */
+    /** Returns the number of blocks that the checkpoint covers, which is the last block's height plus one. */
     public long treeSize() {
         return parsed.treeSize();
     }
 
-    /** Root of the ledger tree with {@link #treeSize} blocks. */
+    /** Returns the Merkle root of the ledger's first {@link #treeSize} blocks. */
     public Hash root() {
         return parsed.root();
     }
 
-    /** The complete note. */
+    /** Returns the complete signed note: the text, a blank line and the signature lines. */
     public String note() {
         return note;
     }
 
     /**
-     * The note as that of any log, for the lines of witnesses and of time stamps.
+     * Returns this checkpoint as a generic signed note, which exposes the signature lines of witnesses and time stamps.
      *
      * @hidden
      */
@@ -222,7 +233,8 @@ public final class Checkpoint {
     }
 
     /**
-     * Whether a key signed this: the key has at least one signature line, and all of its lines are valid.
+     * Returns whether the checkpoint has at least one signature line of the given key, and verifies all lines of that
+     * key.
      *
      * @throws ProofException if a signature line of the key is invalid, which makes the whole note invalid
      */
@@ -240,12 +252,12 @@ public final class Checkpoint {
         return signed;
     }
 
-    /** Whether the text says more than origin, size and root. */
+    /** Returns whether the signed text has any lines after the origin, size and root. */
     boolean hasExtensionLines() {
         return !parsed.text().equals(text(origin, treeSize(), root()));
     }
 
-    /** Whether at least one signature line of the key is valid, even if others are not. */
+    /** Returns whether at least one signature line of the key is valid, even if other lines are not. */
     boolean hasSignatureOf(VerifierKey key) {
         return parsed.signatures().stream()
                 .anyMatch(

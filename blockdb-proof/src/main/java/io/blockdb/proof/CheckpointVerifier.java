@@ -16,17 +16,17 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the signatures of checkpoints against a set of trusted signers, each with one or more verifier keys, and a
- * threshold: how many of them must have signed (LEDGER.md, section Ledger tree and checkpoint). For a single server
- * that is one of one, for a cluster a majority.
+ * Checks that a checkpoint is signed by at least a threshold number of trusted signers, each of which has one or more
+ * verifier keys (LEDGER.md, section Ledger tree and checkpoint). The threshold is one of one for a single server, and a
+ * majority for a cluster.
  *
- * <p>A key list may have ended some of the keys (LEDGER.md, section Key list). Such a key counts only in the verifier
- * that {@link #forThePast} returns, because answers about the present need current keys.
+ * <p>A key list may retire some of the keys (LEDGER.md, section Key list). A retired key counts only in the verifier
+ * that {@link #forThePast} returns, because results about the current state need current keys.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class CheckpointVerifier {
-    private static final int VALID_MAX = 256;
+    private static final int CACHE_SIZE_MAX = 256;
     private static final int LOCKS = 16;
 
     private final Origin origin;
@@ -34,27 +34,34 @@ public final class CheckpointVerifier {
     private final int threshold;
     private final Map<VerifierKey, KeyEnd> ends;
 
-    /** Null if only current keys count. */
+    /** Decides about checkpoints that need a retired key to reach the threshold. Null if only current keys count. */
     private final @Nullable RetiredKeyPolicy policy;
 
-    /** The last notes, with the keys that have signed them. Many proofs share a note, and a signature costs most. */
-    private final Map<Checkpoint, List<VerifierKey>> valid;
+    /**
+     * A cache from recently checked checkpoints to the keys that validly signed them, cleared when full. Many proofs
+     * share a checkpoint, and signature verification dominates their cost.
+     */
+    private final Map<Checkpoint, List<VerifierKey>> signingKeysCache;
 
-    /** Threads that get the same note at once wait for one check. */
+    /**
+     * Striped locks, so that threads which receive the same checkpoint concurrently verify its signatures only once.
+     */
     private final List<Object> locks;
 
     /**
-     * Where a key list ends a key. The key counts only for the blocks of this tree.
+     * The end of a retired key's validity according to a key list. The key counts only for checkpoints that are a
+     * prefix of this tree.
      *
-     * @param size the number of blocks
-     * @param root the root of the ledger tree with these blocks
-     * @param stolen whether the key counts only with a proof that leads to this root
+     * @param size the number of blocks for which the key is valid
+     * @param root the Merkle root of those blocks
+     * @param stolen whether the key is compromised, so that it counts only with a consistency proof that leads to this
+     *     root
      */
     public record KeyEnd(long size, Hash root, boolean stolen) {
         /**
-         * Checks that the tree of a checkpoint is the beginning of this one.
+         * Checks that a checkpoint's tree is a prefix of the tree at which the key ends.
          *
-         * @throws ProofException if the proof does not show that
+         * @throws ProofException if the consistency proof does not show that
          */
         public void verify(Checkpoint checkpoint, ConsistencyProof proof) throws ProofException {
             if (proof.oldSize() != checkpoint.treeSize()
@@ -68,20 +75,22 @@ public final class CheckpointVerifier {
         }
     }
 
-    /** Decides about a checkpoint that reaches the threshold only with a retired key. */
+    /** Decides whether to accept a checkpoint that reaches the threshold only with the signature of a retired key. */
     public interface RetiredKeyPolicy {
         /**
-         * Whether the tree of the checkpoint is proved to be the beginning of a larger one, which ends a key.
+         * Returns whether a consistency proof shows that the checkpoint's tree is a prefix of the larger tree at which
+         * a retired key ends.
          *
-         * @return false if there is no proof
-         * @throws ProofException if it is disproved
+         * @return false if no proof is available
+         * @throws ProofException if the available proof is invalid
          */
         boolean leadsTo(Checkpoint checkpoint, KeyEnd end) throws ProofException;
 
         /**
-         * Takes a checkpoint that is neither proved nor disproved. It passes if this returns; by default it fails.
+         * Handles a checkpoint for which a retired key's signature can be neither confirmed nor refuted. The checkpoint
+         * is accepted if this method returns normally. The default implementation rejects it.
          *
-         * @param reason what is missing, for people
+         * @param reason a human-readable description of what is missing
          */
         default void unproved(Checkpoint checkpoint, String reason) throws ProofException {
             throw new ProofException(ProofException.Step.CHECKPOINT, reason);
@@ -99,7 +108,11 @@ public final class CheckpointVerifier {
         this(signers, threshold, Map.of());
     }
 
-    /** @param ends may also have keys of other ledgers */
+    /**
+     * Creates a verifier with retired keys.
+     *
+     * @param ends where each retired key's validity ends; may also contain keys of other ledgers
+     */
     CheckpointVerifier(List<Signer> signers, int threshold, Map<VerifierKey, KeyEnd> ends) {
         if (threshold < 1 || threshold > signers.size()) {
             throw new IllegalArgumentException(
@@ -126,7 +139,7 @@ public final class CheckpointVerifier {
         this.threshold = threshold;
         this.ends = ends;
         this.policy = null;
-        this.valid = new ConcurrentHashMap<>();
+        this.signingKeysCache = new ConcurrentHashMap<>();
         this.locks = Stream.generate(Object::new).limit(LOCKS).toList();
     }
 
@@ -137,25 +150,29 @@ public final class CheckpointVerifier {
         this.threshold = threshold;
         this.ends = ends;
         this.policy = policy;
-        this.valid = base.valid;
+        this.signingKeysCache = base.signingKeysCache;
         this.locks = base.locks;
     }
 
-    /** The same verifier for evidence about the past, where a retired key counts up to its end. */
+    /**
+     * Returns a verifier for evidence about the past, in which a retired key counts for checkpoints up to its
+     * {@link KeyEnd}.
+     */
     public CheckpointVerifier forThePast(RetiredKeyPolicy policy) {
         return new CheckpointVerifier(this, threshold, ends, policy);
     }
 
     /**
-     * The same verifier, but every key counts. It is for a checkpoint that the caller proves to be the beginning of a
-     * verified one.
+     * Returns a verifier in which retired keys count like current ones. Use it only for a checkpoint that you also
+     * prove to be a prefix of a verified checkpoint.
      */
     public CheckpointVerifier withoutEnds() {
         return new CheckpointVerifier(this, threshold, Map.of(), null);
     }
 
     /**
-     * The same verifier for a note that one member signs alone.
+     * Returns a verifier with a threshold of one, for a note that a single member signs, such as the seal of an
+     * evidence file.
      *
      * @hidden
      */
@@ -164,12 +181,15 @@ public final class CheckpointVerifier {
         return new CheckpointVerifier(this, 1, ends, policy);
     }
 
-    /** The ends of the retired keys, the smallest first. Without a key list there are none. */
+    /**
+     * Returns the distinct trees at which this ledger's retired keys end, smallest first. The list is empty without a
+     * key list.
+     */
     public List<KeyEnd> ends() {
         return endsOf(keys()).toList();
     }
 
-    /** The keys of all signers, also the retired ones. */
+    /** Returns the keys of all signers, including retired keys. */
     public List<VerifierKey> keys() {
         return signers.stream().flatMap(signer -> signer.keys().stream()).toList();
     }
@@ -182,7 +202,7 @@ public final class CheckpointVerifier {
                 .sorted(Comparator.comparingLong(KeyEnd::size));
     }
 
-    /** The ledger to which the keys belong. */
+    /** Returns the name and id of the ledger to which the keys belong. */
     public Origin origin() {
         return origin;
     }
@@ -198,22 +218,22 @@ public final class CheckpointVerifier {
             return;
         }
         RetiredKeyPolicy past = policy;
-        List<VerifierKey> inTime = inTime(signed, checkpoint);
-        if (past == null || count(inTime, key -> true) < threshold) {
-            throw tooFew(checkpoint, signed);
+        List<VerifierKey> unexpired = unexpiredKeys(signed, checkpoint);
+        if (past == null || count(unexpired, key -> true) < threshold) {
+            throw belowThreshold(checkpoint, signed);
         }
-        // One proof is enough. The smallest tree of the list is the beginning of the others.
-        KeyEnd end = endsOf(inTime).findFirst().orElseThrow();
-        String retired = "retired key " + ids(inTime.stream().filter(ends::containsKey));
+        // One consistency proof suffices, because the key list's smallest tree is a prefix of its larger ones.
+        KeyEnd end = endsOf(unexpired).findFirst().orElseThrow();
+        String retired = "retired key " + ids(unexpired.stream().filter(ends::containsKey));
         if (end.size() == checkpoint.treeSize()) {
             end.verify(checkpoint, new ConsistencyProof(end.size(), end.size(), List.of()));
         } else if (!past.leadsTo(checkpoint, end)) {
             String missing = " has signed it, and there is no consistency proof from its " + checkpoint.treeSize()
                     + " blocks to the " + end.size() + " of the key list";
-            if (count(inTime, key -> !isStolen(key)) < threshold) {
+            if (count(unexpired, key -> !isStolen(key)) < threshold) {
                 throw new ProofException(
                         ProofException.Step.CHECKPOINT,
-                        "stolen key " + ids(inTime.stream().filter(this::isStolen)) + missing);
+                        "stolen key " + ids(unexpired.stream().filter(this::isStolen)) + missing);
             }
             past.unproved(checkpoint, retired + missing);
             return;
@@ -225,21 +245,22 @@ public final class CheckpointVerifier {
     }
 
     /**
-     * The tree to which a consistency proof must lead from a checkpoint that retired keys have signed; null if there is
-     * none, so that no proof can help.
+     * Returns the tree to which a consistency proof must lead from a checkpoint that retired keys have signed: the
+     * smallest of their ends that covers the checkpoint. Returns null if there is no such end, in which case no proof
+     * can help.
      *
-     * @throws ProofException if a signature is invalid, or the checkpoint is of another ledger
+     * @throws ProofException if a signature is invalid, or the checkpoint belongs to another ledger
      */
     public @Nullable KeyEnd endFor(Checkpoint checkpoint) throws ProofException {
-        return endsOf(inTime(signed(checkpoint), checkpoint)).findFirst().orElse(null);
+        return endsOf(unexpiredKeys(signed(checkpoint), checkpoint)).findFirst().orElse(null);
     }
 
-    /** Leaves out the keys that have ended before the checkpoint's last block. */
-    private List<VerifierKey> inTime(List<VerifierKey> keys, Checkpoint checkpoint) {
-        return keys.stream().filter(key -> !isTooLate(key, checkpoint)).toList();
+    /** Returns the keys that are current, or whose validity covers all blocks of the checkpoint. */
+    private List<VerifierKey> unexpiredKeys(List<VerifierKey> keys, Checkpoint checkpoint) {
+        return keys.stream().filter(key -> !endsBefore(key, checkpoint)).toList();
     }
 
-    private boolean isTooLate(VerifierKey key, Checkpoint checkpoint) {
+    private boolean endsBefore(VerifierKey key, Checkpoint checkpoint) {
         KeyEnd end = ends.get(key);
         return end != null && end.size() < checkpoint.treeSize();
     }
@@ -249,11 +270,14 @@ public final class CheckpointVerifier {
         return end != null && end.stolen();
     }
 
-    /** The number of signers that have one of these keys. A signer with two of them counts once. */
-    private int count(List<VerifierKey> keys, Predicate<VerifierKey> counts) {
+    /**
+     * Counts the signers that own at least one of the given keys that passes the filter. A signer with several such
+     * keys counts once.
+     */
+    private int count(List<VerifierKey> keys, Predicate<VerifierKey> filter) {
         int count = 0;
         for (Signer signer : signers) {
-            count += signer.keys().stream().anyMatch(key -> keys.contains(key) && counts.test(key)) ? 1 : 0;
+            count += signer.keys().stream().anyMatch(key -> keys.contains(key) && filter.test(key)) ? 1 : 0;
         }
         return count;
     }
@@ -262,17 +286,19 @@ public final class CheckpointVerifier {
         return keys.map(VerifierKey::keyId).collect(Collectors.joining(", "));
     }
 
-    /** Says which signatures do not count, and why. */
-    private ProofException tooFew(Checkpoint checkpoint, List<VerifierKey> signed) {
-        int count = count(signed, key -> policy == null ? !ends.containsKey(key) : !isTooLate(key, checkpoint));
+    /**
+     * Builds the exception for a checkpoint below the threshold, which explains which signatures do not count and why.
+     */
+    private ProofException belowThreshold(Checkpoint checkpoint, List<VerifierKey> signed) {
+        int count = count(signed, key -> policy == null ? !ends.containsKey(key) : !endsBefore(key, checkpoint));
         StringBuilder reason =
                 new StringBuilder(count + " of the given signers have signed it, " + threshold + " are needed");
         for (VerifierKey key : signed) {
             KeyEnd end = ends.get(key);
-            if (end != null && (policy == null || isTooLate(key, checkpoint))) {
+            if (end != null && (policy == null || endsBefore(key, checkpoint))) {
                 reason.append(". Key " + key.keyId() + (end.stolen() ? " is stolen" : " is retired"))
                         .append(
-                                isTooLate(key, checkpoint)
+                                endsBefore(key, checkpoint)
                                         ? ": it counts up to " + end.size() + " blocks, and has signed "
                                                 + checkpoint.treeSize()
                                         : ", and this answer needs a current key");
@@ -292,9 +318,10 @@ public final class CheckpointVerifier {
     }
 
     /**
-     * The keys that have signed a checkpoint which {@link #verify} has accepted.
+     * Returns the keys that signed a checkpoint which {@link #verify} has accepted, except keys that ended before its
+     * last block.
      *
-     * @throws IllegalArgumentException if it is not valid
+     * @throws IllegalArgumentException if the checkpoint is not valid
      * @hidden
      */
     @Internal
@@ -302,35 +329,37 @@ public final class CheckpointVerifier {
         try {
             List<VerifierKey> signed = signed(verified);
             if (count(signed, key -> true) < threshold) {
-                throw tooFew(verified, signed);
+                throw belowThreshold(verified, signed);
             }
-            return inTime(signed, verified);
+            return unexpiredKeys(signed, verified);
         } catch (ProofException e) {
             throw new IllegalArgumentException(e.getMessage(), e);
         }
     }
 
     /**
-     * How many signers have signed a checkpoint, whatever the threshold is. A retired key counts up to its end.
+     * Counts the signers that have signed a checkpoint, regardless of the threshold. A retired key counts if its
+     * validity covers all blocks of the checkpoint.
      *
-     * @throws ProofException if a signature is invalid, or the checkpoint is of another ledger
+     * @throws ProofException if a signature is invalid, or the checkpoint belongs to another ledger
      */
     public int countSigners(Checkpoint checkpoint) throws ProofException {
-        return count(signed(checkpoint), key -> !isTooLate(key, checkpoint));
+        return count(signed(checkpoint), key -> !endsBefore(key, checkpoint));
     }
 
     /**
-     * As {@link #countSigners}, for a statement that only the signatures vouch for.
+     * Counts the signers of a checkpoint like {@link #countSigners}, but ignores compromised keys. Use it for a
+     * statement that rests on the signatures alone, such as an entry count.
      *
      * @hidden
      */
     @Internal
     public int countSignersWithoutStolenKeys(Checkpoint checkpoint) throws ProofException {
-        return count(signed(checkpoint), key -> !isTooLate(key, checkpoint) && !isStolen(key));
+        return count(signed(checkpoint), key -> !endsBefore(key, checkpoint) && !isStolen(key));
     }
 
     /**
-     * Where the key list ends a key; null if the key is current.
+     * Returns where the key list ends a key's validity, or null if the key is current.
      *
      * @hidden
      */
@@ -340,18 +369,18 @@ public final class CheckpointVerifier {
     }
 
     private List<VerifierKey> signed(Checkpoint checkpoint) throws ProofException {
-        List<VerifierKey> keys = valid.get(checkpoint);
+        List<VerifierKey> keys = signingKeysCache.get(checkpoint);
         if (keys != null) {
             return keys;
         }
         synchronized (locks.get(Math.floorMod(checkpoint.hashCode(), locks.size()))) {
-            keys = valid.get(checkpoint);
+            keys = signingKeysCache.get(checkpoint);
             if (keys == null) {
                 keys = checkSignatures(checkpoint);
-                if (valid.size() >= VALID_MAX) {
-                    valid.clear();
+                if (signingKeysCache.size() >= CACHE_SIZE_MAX) {
+                    signingKeysCache.clear();
                 }
-                valid.put(checkpoint, keys);
+                signingKeysCache.put(checkpoint, keys);
             }
             return keys;
         }
@@ -373,11 +402,11 @@ public final class CheckpointVerifier {
     }
 
     /**
-     * Finds keys that signed two histories. Two notes prove that if they have the same size and different roots, and
-     * each has a valid signature of the key. The threshold does not matter, and neither does another signature that
-     * makes a note invalid (LEDGER.md, section Receipt).
+     * Returns the keys that provably signed two conflicting histories (equivocation). That requires two checkpoints
+     * with the same size and different roots, each with a valid signature of the key. The threshold is irrelevant, and
+     * so is any other invalid signature on either checkpoint (LEDGER.md, section Receipt).
      *
-     * @return the convicted keys; empty if there are none
+     * @return the keys that signed both histories; empty if there are none
      */
     public List<VerifierKey> convicted(Checkpoint one, Checkpoint other) {
         if (!one.origin().equals(origin)

@@ -12,12 +12,13 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The decision to commit a transaction of a cluster with shards: its entry in {@code _tx} of its home ledger
- * (LEDGER.md, section Shards).
+ * The commit record of a transaction in a sharded cluster: the value of its entry in {@code _tx} of its home ledger,
+ * which decides the two-phase commit (LEDGER.md, section Shards).
  *
- * @param entries how many entries the transaction has in the home ledger; they stand directly before the decision
- * @param digest Merkle root of their leaf data
- * @param parts what the transaction has in other ledgers
+ * @param entries the number of entries that the transaction wrote in the home ledger; they directly precede the commit
+ *     record
+ * @param digest Merkle root of the leaf data of those entries
+ * @param parts the transaction's prepared parts in the other ledgers
  */
 public record CommitRecord(int entries, Hash digest, List<Part> parts) {
     private static final String ENTRIES = "\"entries\":([0-9]{1,9}),\"digest\":\"([0-9a-f]{64})\"";
@@ -26,21 +27,24 @@ public record CommitRecord(int entries, Hash digest, List<Part> parts) {
             Pattern.compile("\"ledger\":\"([0-9a-f]{32})\",\"prepared\":([0-9]{1,16})," + ENTRIES);
 
     /**
-     * What a transaction has prepared in another ledger.
+     * The part of a transaction that is prepared in a ledger other than its home.
      *
-     * @param ledger that ledger
-     * @param prepared sequence of the entry that opened the part
-     * @param entries how many entries the part writes; 0 if it only reads
-     * @param digest Merkle root of their leaf data
+     * @param ledger the participant's ledger
+     * @param prepared sequence of the entry in that ledger that completed the prepare step
+     * @param entries the number of entries that the part writes; 0 if it only reads
+     * @param digest Merkle root of the leaf data of those entries
      */
     public record Part(LedgerId ledger, long prepared, int entries, Hash digest) {}
 
-    /** Copies the list. */
+    /** Creates a commit record with an immutable copy of the list. */
     public CommitRecord {
         parts = List.copyOf(parts);
     }
 
-    /** Parses a value of {@code _tx}. Returns null unless it is such a decision, byte for byte. */
+    /**
+     * Parses a value of {@code _tx}. Returns null unless the value is a commit record in exactly the form that
+     * {@link #encode} produces.
+     */
     public static @Nullable CommitRecord parse(byte[] value) {
         String text = new String(value, UTF_8);
         Matcher head = HEAD.matcher(text);
@@ -59,7 +63,7 @@ public record CommitRecord(int entries, Hash digest, List<Part> parts) {
         return Arrays.equals(parsed.encode(), value) ? parsed : null;
     }
 
-    /** The value of the entry. */
+    /** Encodes this record as the JSON value of its entry in {@code _tx}. */
     public byte[] encode() {
         StringJoiner text =
                 new StringJoiner(",", "{\"outcome\":\"committed\"," + fields(entries, digest) + ",\"parts\":[", "]}");

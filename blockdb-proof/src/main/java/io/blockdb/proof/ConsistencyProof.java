@@ -5,26 +5,27 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Proves that a Merkle tree is the beginning of a larger one, so that no earlier leaf was changed (RFC 9162, section
- * 2.1.4). A path is valid only if it has exactly the length that follows from the two sizes.
+ * A consistency proof: it shows that a Merkle tree is a prefix of a larger one, so that no earlier leaf was changed
+ * (RFC 9162, section 2.1.4). A path is valid only if it has exactly the length that follows from the two sizes.
  *
- * <p>An instance can hold any content, because it comes from outside. Values out of range prove nothing.
+ * <p>The constructor validates nothing, because proofs come from untrusted sources. {@link #proves} returns false for
+ * sizes that are out of range.
  *
  * @param oldSize number of leaves of the older tree
  * @param newSize number of leaves of the newer tree
- * @param path the hashes of RFC 9162, 2.1.4.1, in its order
+ * @param path the hashes of RFC 9162, 2.1.4.1, in the order defined there
  */
 public record ConsistencyProof(long oldSize, long newSize, List<Hash> path) {
-    /** Copies the path. */
+    /** Creates a proof with an immutable copy of the path. */
     public ConsistencyProof {
         path = List.copyOf(path);
     }
 
     /**
-     * Builds the proof between the first {@code oldSize} and the first {@code newSize} leaves, in time proportional to
-     * the latter, so it is meant for small trees.
+     * Builds the proof between the trees of the first {@code oldSize} and the first {@code newSize} leaves. Takes time
+     * proportional to {@code newSize}, so it is meant for small trees.
      *
-     * @param leafHashes the leaves' hashes, 32 bytes each, without gaps; not modified
+     * @param leafHashes the concatenated leaf hashes, 32 bytes each; not modified
      */
     public static ConsistencyProof build(byte[] leafHashes, int oldSize, int newSize) {
         if (oldSize < 0 || oldSize > newSize || newSize > leafHashes.length / Hash.LENGTH) {
@@ -38,7 +39,7 @@ public record ConsistencyProof(long oldSize, long newSize, List<Hash> path) {
         return new ConsistencyProof(oldSize, newSize, path);
     }
 
-    /** SUBPROOF(m, D[from:from + size], known) of RFC 9162, 2.1.4.1. */
+    /** Appends SUBPROOF(m, D[from:from + size], known) of RFC 9162, 2.1.4.1, to {@code path}. */
     private static void addSubproof(byte[] leafHashes, int from, int size, int m, boolean known, List<Hash> path) {
         if (m == size) {
             if (!known) {
@@ -63,9 +64,9 @@ public record ConsistencyProof(long oldSize, long newSize, List<Hash> path) {
     }
 
     /**
-     * Whether this proves that the tree with {@code oldRoot} is the beginning of the one with {@code newRoot} (RFC
-     * 9162, 2.1.4.2). The root at size 0 is always {@code H("")}; between equal sizes the path is empty and the roots
-     * equal.
+     * Returns whether this proof shows that the tree with {@code oldRoot} is a prefix of the tree with {@code newRoot}
+     * (RFC 9162, 2.1.4.2). The root at size 0 must be {@code H("")}. For equal sizes, the path must be empty and the
+     * roots equal.
      */
     public boolean proves(Hash oldRoot, Hash newRoot) {
         if (oldSize < 0 || oldSize > newSize || newSize > EntryLeaf.NUMBER_MAX) {
@@ -99,7 +100,7 @@ public record ConsistencyProof(long oldSize, long newSize, List<Hash> path) {
             if ((fn & 1) == 1 || fn == sn) {
                 oldHash = MerkleTree.nodeHash(sibling, oldHash);
                 newHash = MerkleTree.nodeHash(sibling, newHash);
-                // On levels where the node has no sibling, it moves up unchanged.
+                // Skip the levels on which the node has no sibling, because its hash moves up unchanged there.
                 while ((fn & 1) == 0 && fn != 0) {
                     fn >>>= 1;
                     sn >>>= 1;

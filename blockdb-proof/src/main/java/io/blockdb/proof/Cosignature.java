@@ -3,9 +3,10 @@ package io.blockdb.proof;
 import java.time.Instant;
 
 /**
- * A valid signature of a witness. The witness has seen the checkpoint, and signs no other history of that ledger.
+ * A witness's verified signature on a checkpoint. With it, the witness states that it has seen the checkpoint and will
+ * sign no conflicting history of that ledger.
  *
- * @param witness the name in the witness's key
- * @param time when it has seen the checkpoint, by its own clock
+ * @param witness the key name of the witness
+ * @param time when the witness saw the checkpoint, by its own clock
  */
 public record Cosignature(String witness, Instant time) {}

@@ -7,13 +7,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a verifier demands of a checkpoint beside the ledger's own signatures: cosignatures, a time stamp, or both
- * (LEDGER.md, section Witnesses and timestamps).
+ * The requirements that a checkpoint must meet in addition to the ledger's own signatures: witness cosignatures, an RFC
+ * 3161 time stamp, or both (LEDGER.md, section Witnesses and timestamps).
  *
- * <p>Immutable; may be used from any thread.
+ * <p>Immutable and thread-safe.
  */
 public final class Demands {
-    /** Demands nothing. */
+    /** Requires neither cosignatures nor a time stamp. */
     public static final Demands NONE = new Demands(null, List.of());
 
     private static final String STAMP_NAME = "rfc3161";
@@ -27,16 +27,16 @@ public final class Demands {
         this.roots = roots;
     }
 
-    /** A copy that demands the cosignatures of a policy. */
+    /** Returns a copy that requires cosignatures according to the given policy. */
     public Demands withWitnesses(WitnessPolicy witnesses) {
         return new Demands(witnesses, roots);
     }
 
     /**
-     * A copy that demands a time stamp.
+     * Returns a copy that requires an RFC 3161 time stamp.
      *
-     * @param trusted the root certificates of the authorities that count
-     * @throws IllegalArgumentException if there is none
+     * @param trusted the root certificates of the trusted time-stamping authorities
+     * @throws IllegalArgumentException if {@code trusted} is empty
      */
     public Demands withStamp(Collection<X509Certificate> trusted) {
         if (trusted.isEmpty()) {
@@ -45,18 +45,18 @@ public final class Demands {
         return new Demands(policy, List.copyOf(trusted));
     }
 
-    /** Whether cosignatures are demanded. */
+    /** Returns whether witness cosignatures are required. */
     public boolean witnessed() {
         return policy != null;
     }
 
-    /** Whether a time stamp is demanded. */
+    /** Returns whether a time stamp is required. */
     public boolean stamped() {
         return !roots.isEmpty();
     }
 
     /**
-     * The line in which a note carries the response of a time-stamping authority.
+     * Wraps the response of a time-stamping authority as a signature line, so that a checkpoint can carry it.
      *
      * @hidden
      */
@@ -66,10 +66,10 @@ public final class Demands {
     }
 
     /**
-     * Checks that a checkpoint meets the demands. It does not check the ledger's own signatures, so call it with the
-     * checkpoint of a {@link ProvedEntry}.
+     * Checks that a checkpoint has the required cosignatures and time stamp, and returns them. Does not check the
+     * ledger's own signatures, so pass an already verified checkpoint, such as that of a {@link ProvedEntry}.
      *
-     * @throws ProofException if something is missing or invalid
+     * @throws ProofException if a required cosignature or time stamp is missing or invalid
      */
     public Endorsement verify(Checkpoint checkpoint) throws ProofException {
         List<Cosignature> cosignatures = policy == null ? List.of() : policy.verify(checkpoint);

@@ -9,18 +9,22 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The end of a part whose transaction was committed: its entry in {@code _tx} (LEDGER.md, section Shards).
+ * The record with which a participant ledger completes its part of a committed cross-shard transaction: the value of
+ * its entry in {@code _tx} (LEDGER.md, section Shards).
  *
- * @param home the ledger that has the decision
- * @param decision sequence of the decision there
- * @param prepared sequence of the entry that opened the part
- * @param entries how many entries the part has written; they stand directly before this one
+ * @param home the ledger that stores the transaction's {@link CommitRecord}
+ * @param decision sequence of the commit record in the home ledger
+ * @param prepared sequence of the entry in this ledger that completed the prepare step
+ * @param entries the number of entries that the part wrote; they directly precede this record
  */
 public record DoneRecord(LedgerId home, long decision, long prepared, int entries) {
     private static final Pattern VALUE = Pattern.compile("\\{\"outcome\":\"done\",\"home\":\"([0-9a-f]{32})\","
             + "\"decision\":([0-9]{1,16}),\"prepared\":([0-9]{1,16}),\"entries\":([0-9]{1,9})\\}");
 
-    /** Parses a value of {@code _tx}. Returns null unless it is such an end, byte for byte. */
+    /**
+     * Parses a value of {@code _tx}. Returns null unless the value is a done record in exactly the form that
+     * {@link #encode} produces.
+     */
     public static @Nullable DoneRecord parse(byte[] value) {
         Matcher fields = VALUE.matcher(new String(value, UTF_8));
         if (!fields.matches()) {
@@ -34,7 +38,7 @@ public record DoneRecord(LedgerId home, long decision, long prepared, int entrie
         return Arrays.equals(parsed.encode(), value) ? parsed : null;
     }
 
-    /** The value of the entry. */
+    /** Encodes this record as the JSON value of its entry in {@code _tx}. */
     public byte[] encode() {
         return ("{\"outcome\":\"done\",\"home\":\"" + home + "\",\"decision\":" + decision + ",\"prepared\":" + prepared
                         + ",\"entries\":" + entries + "}")

@@ -25,9 +25,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adds what the JDK lacks for Ed25519 (RFC 8032): the public key for a given private key, and a strict check of public
- * keys from outside. The JDK's own checks differ between releases and accept points of small order, for which one
- * signature can be valid for any message.
+ * Signs and verifies with Ed25519 (RFC 8032), and adds what the JDK lacks: deriving the public key from a private key,
+ * and strict validation of untrusted public keys. The JDK's own checks differ between releases and accept points of
+ * small order, for which one signature can be valid for any message.
  */
 final class Ed25519 {
     /** Length in bytes of a private key (the seed of RFC 8032, 5.1.5) and of a public key. */
@@ -43,11 +43,14 @@ final class Ed25519 {
     private static final BigInteger ORDER =
             BigInteger.ONE.shiftLeft(252).add(new BigInteger("27742317777372353535851937790883648493"));
 
-    /** A number is a square if this power of it is 0 or 1 (Euler's criterion). */
+    /** The exponent (p - 1) / 2 of Euler's criterion: a number is a square modulo p if this power of it is 0 or 1. */
     private static final BigInteger EULER = P.shiftRight(1);
 
-    /** Loading Bouncy Castle does not pay for a program that checks fewer signatures. */
-    private static final int SLOW_CHECKS = 500;
+    /**
+     * The number of verifications after which Bouncy Castle is loaded in the background. Loading it costs more than it
+     * saves for a program that verifies fewer signatures.
+     */
+    private static final int CHECKS_BEFORE_FAST_PATH = 500;
 
     private static final AtomicLong CHECKS = new AtomicLong();
     private static volatile @Nullable BouncyCastleVerifier bouncyCastle;
@@ -55,8 +58,8 @@ final class Ed25519 {
     private Ed25519() {}
 
     /**
-     * The public key of a private key. The JDK computes a public key only when it generates a key pair, so this method
-     * passes the private key as the random bytes.
+     * Derives the public key from a private key. The JDK computes a public key only when it generates a key pair, so
+     * this method supplies the private key as the generator's random bytes.
      */
     static byte[] publicKey(byte[] seed) {
         KeyPair pair;
@@ -74,12 +77,12 @@ final class Ed25519 {
         if (!ours) {
             throw new IllegalStateException("this Java platform's Ed25519 does not accept a given private key");
         }
-        // RFC 8410: the encoding ends with the key's own 32 bytes.
+        // The X.509 encoding of the public key ends with the raw 32-byte key (RFC 8410).
         byte[] encoded = pair.getPublic().getEncoded();
         return Arrays.copyOfRange(encoded, encoded.length - KEY_LENGTH, encoded.length);
     }
 
-    /** Signs a message. */
+    /** Returns the 64-byte signature of a message under the private key {@code seed}. */
     static byte[] sign(byte[] seed, byte[] message) {
         try {
             Signature signature = Signature.getInstance("Ed25519");
@@ -93,9 +96,9 @@ final class Ed25519 {
     }
 
     /**
-     * Whether a signature is valid (RFC 8032, 5.1.7, without the cofactor). S must be below the group's order, and R
-     * must be the canonical encoding of its point. The JDK compares points and would accept other encodings of R. Any
-     * exception of the JDK means that the signature is invalid.
+     * Returns whether a signature is valid (RFC 8032, 5.1.7, without the cofactor). S must be below the group's order,
+     * and R must be the canonical encoding of its point; the JDK compares points, and would accept other encodings of
+     * R. Any exception from the JDK counts as an invalid signature.
      *
      * @param publicKey a key that {@link #problem} accepts
      */
@@ -103,7 +106,7 @@ final class Ed25519 {
         if ("false".equals(System.getProperty("blockdb.bouncycastle"))) {
             return verifies(publicKey, message, signed, null);
         }
-        if (CHECKS.incrementAndGet() == SLOW_CHECKS) {
+        if (CHECKS.incrementAndGet() == CHECKS_BEFORE_FAST_PATH) {
             DaemonThreads.start(
                     "blockdb-load-ed25519",
                     () -> bouncyCastle = BouncyCastleVerifier.load(Ed25519.class.getClassLoader()));
@@ -111,7 +114,9 @@ final class Ed25519 {
         return verifies(publicKey, message, signed, bouncyCastle);
     }
 
-    /** The result does not depend on {@code fast}. */
+    /**
+     * Verifies a signature, trying Bouncy Castle first unless {@code fast} is null. The result is the same either way.
+     */
     static boolean verifies(byte[] publicKey, byte[] message, byte[] signed, @Nullable BouncyCastleVerifier fast) {
         if (signed.length != SIGNATURE_LENGTH
                 || number(signed, KEY_LENGTH).compareTo(ORDER) >= 0
@@ -135,7 +140,7 @@ final class Ed25519 {
     }
 
     /**
-     * Whether the first 32 bytes are the canonical encoding of a point: y is below p, and there is no sign if x = 0.
+     * Returns whether the first 32 bytes encode a point canonically: y is below p, and the sign bit is clear if x = 0.
      */
     private static boolean isCanonicalPoint(byte[] encoded) {
         BigInteger y = coordinate(encoded);
@@ -144,12 +149,12 @@ final class Ed25519 {
         return y.compareTo(P) < 0 && !(signed && xIsZero);
     }
 
-    /** The y of an encoded point: its first 32 bytes, little-endian, without the sign of x. */
+    /** Returns the y coordinate of an encoded point: its first 32 bytes, little-endian, without the sign bit of x. */
     private static BigInteger coordinate(byte[] encoded) {
         return number(encoded, 0).clearBit(255);
     }
 
-    /** The 32 bytes at an offset, little-endian. */
+    /** Reads 32 bytes as an unsigned little-endian integer. */
     private static BigInteger number(byte[] bytes, int offset) {
         byte[] bigEndian = new byte[KEY_LENGTH];
         for (int i = 0; i < KEY_LENGTH; i++) {
@@ -159,8 +164,8 @@ final class Ed25519 {
     }
 
     /**
-     * Returns what is wrong with a public key of 32 bytes, or null. The key must decode to a point of the curve (RFC
-     * 8032, 5.1.3) whose order does not divide 8.
+     * Returns why a 32-byte public key is invalid, or null if it is valid. The key must decode to a point of the curve
+     * (RFC 8032, 5.1.3) whose order does not divide 8.
      */
     static @Nullable String problem(byte[] publicKey) {
         BigInteger y = coordinate(publicKey);
@@ -185,14 +190,14 @@ final class Ed25519 {
     }
 
     /**
-     * Accepts the signatures of honest signers faster than the JDK, if the program has Bouncy Castle. It is called by
-     * reflection, because this module needs only the JDK.
+     * A fast path that accepts the signatures of honest signers through Bouncy Castle, if that is on the class path.
+     * The library is called by reflection, because this module depends only on the JDK.
      *
-     * <p>Bouncy Castle multiplies the equation by the cofactor, so it accepts signatures that LEDGER.md refuses. The
-     * two equations agree if the key and R have prime order. This class accepts nothing else, and the JDK decides the
-     * rest.
+     * <p>Bouncy Castle multiplies the verification equation by the cofactor, so it accepts signatures that LEDGER.md
+     * rejects. The two equations agree if the key and R have prime order. This class accepts only such signatures, and
+     * leaves all others to the JDK.
      *
-     * <p>Threading: any thread.
+     * <p>Threading: thread-safe.
      */
     static final class BouncyCastleVerifier {
         private static final int KEYS_MAX = 1024;
@@ -207,7 +212,7 @@ final class Ed25519 {
             this.hasPrimeOrder = ed25519.getMethod("validatePublicKeyFull", byte[].class, int.class);
         }
 
-        /** Null if the library is missing, unusable or too old. */
+        /** Loads Bouncy Castle. Returns null if the library is missing, unusable or too old. */
         static @Nullable BouncyCastleVerifier load(@Nullable ClassLoader loader) {
             try {
                 Provider provider = Class.forName("org.bouncycastle.jce.provider.BouncyCastleProvider", true, loader)
@@ -223,12 +228,19 @@ final class Ed25519 {
             }
         }
 
-        /** Before 1.78, a crafted signature causes an endless loop (CVE-2024-30172). The provider calls 1.80 "1.8". */
+        /**
+         * Returns whether the Bouncy Castle version is at least 1.78. Before that, a crafted signature causes an
+         * endless loop (CVE-2024-30172). The version is compared as a decimal number, because the provider reports 1.80
+         * as "1.8".
+         */
         static boolean isSafe(String version) {
             return Double.parseDouble(version) >= 1.78;
         }
 
-        /** Whether a signature of 64 bytes is certainly valid. False says nothing. */
+        /**
+         * Returns true if a 64-byte signature is certainly valid. False means undecided, and the JDK must verify the
+         * signature.
+         */
         boolean accepts(byte[] publicKey, byte[] message, byte[] signature) {
             try {
                 return isPrimeOrderKey(publicKey)
@@ -252,7 +264,9 @@ final class Ed25519 {
         }
     }
 
-    /** Returns given bytes instead of random ones. */
+    /**
+     * A {@link SecureRandom} that returns fixed bytes, which makes the JDK's key generator produce a given private key.
+     */
     private static final class GivenBytes extends SecureRandom {
         private static final long serialVersionUID = 1L;
 

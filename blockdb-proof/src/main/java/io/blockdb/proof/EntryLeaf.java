@@ -36,33 +36,33 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: immutable, provided that nobody writes to the parsed array.
  */
 public final class EntryLeaf {
-    /** The layout's version, the first byte. */
+    /** The version of the leaf data layout, which is stored in the first byte. */
     public static final int FORMAT = 1;
-    /** A write of a value. */
+    /** The kind of an entry that puts a value. */
     public static final int KIND_PUT = 1;
-    /** A tombstone; only in versioned tables. */
+    /** The kind of an entry that deletes its key (a tombstone). Only versioned tables have such entries. */
     public static final int KIND_DELETE = 2;
-    /** Bit 0 of the flags: the next entry of the block belongs to the same batch. */
+    /** Bit 0 of the flags, which is set if the next entry of the block belongs to the same batch. */
     public static final int FLAG_JOINED = 1;
-    /** Length of a salt in bytes, if there is one. */
+    /** The length in bytes of the salt of an erasable value. Other values have no salt. */
     public static final int SALT_LENGTH = 16;
-    /** The longest author, in bytes of UTF-8. */
+    /** The maximum length of an author, in bytes of UTF-8. */
     public static final int AUTHOR_LENGTH_MAX = 255;
-    /** The longest key, in bytes. */
+    /** The maximum length of a key, in bytes. */
     public static final int KEY_LENGTH_MAX = 64_000;
-    /** The longest key and value together, in bytes. */
+    /** The maximum combined length of a key and its value, in bytes. */
     public static final int KEY_PLUS_VALUE_MAX = 8 << 20;
     /**
-     * The greatest number anywhere in the ledger: 2^53 - 1, which signed integers and floating-point numbers both
-     * represent exactly.
+     * The maximum of every integer in the ledger: 2^53 - 1, which both {@code long} and {@code double} represent
+     * exactly.
      */
     public static final long NUMBER_MAX = (1L << 53) - 1;
-    /** Length of leaf data without author, table and key. */
+    /** The length in bytes of the fixed-size fields of leaf data, that is, everything except author, table and key. */
     public static final int FIXED = 56;
-    /** The greatest length of leaf data, which follows from the other limits. */
+    /** An upper bound on the length of leaf data in bytes, which follows from the limits on author, table and key. */
     public static final int LEAF_LENGTH_MAX = 65_535;
 
-    /** Bytes before the author. */
+    /** The length in bytes of the fixed-size fields that precede the author. */
     private static final int HEAD = FIXED - Hash.LENGTH;
 
     private final byte[] array;
@@ -75,21 +75,24 @@ public final class EntryLeaf {
         this.length = length;
     }
 
-    /** Length of the leaf data of an entry, given the lengths of its author and key in bytes. */
+    /**
+     * Returns the length in bytes of an entry's leaf data, given its table and the lengths of its author and key in
+     * bytes.
+     */
     public static int encodedLength(int authorLength, TableName table, int keyLength) {
         return FIXED + authorLength + table.utf8Length() + keyLength;
     }
 
     /**
-     * The leaf data of an entry, in a new array of its exact length. Computes the value's digest.
+     * Encodes the leaf data of an entry into a new array of exactly its length. Computes the value's digest.
      *
      * @param kind {@link #KIND_PUT} or {@link #KIND_DELETE}; a delete has an empty value and salt, and never expires
-     * @param author who wrote it, in UTF-8; empty if unknown
+     * @param author the author in UTF-8; empty if unknown
      * @param table the table written to
      * @param key the key, 1 to 64,000 bytes
-     * @param value the value; with the key at most 8 MiB
-     * @param salt 16 random bytes if it must be possible to erase the value later, otherwise empty
-     * @param expiresAt microseconds since the Unix epoch, 0 for never
+     * @param value the value; at most 8 MiB together with the key
+     * @param salt 16 random bytes if the value must be erasable later, otherwise empty
+     * @param expiresAt the expiry time in microseconds since the Unix epoch, or 0 for never
      * @param joined whether the next entry of the block belongs to the same batch
      * @throws IllegalArgumentException if a limit is exceeded
      */
@@ -108,10 +111,10 @@ public final class EntryLeaf {
     }
 
     /**
-     * Writes the leaf data of an entry to {@code target} at {@code offset}; allocates nothing. Otherwise like the other
-     * {@code encode}.
+     * Encodes the leaf data of an entry into {@code target} at {@code offset}, without allocating. The other parameters
+     * are those of the overload that returns a new array.
      *
-     * @return the number of bytes written: {@link #encodedLength}
+     * @return the number of bytes written, which equals {@link #encodedLength}
      */
     public static int encode(
             int kind,
@@ -159,8 +162,8 @@ public final class EntryLeaf {
     }
 
     /**
-     * Length of the leaf data that begins at {@code offset}, for walks over consecutive leaf data. Checks only the
-     * format and the lengths; {@link #parse} checks the rest.
+     * Returns the length in bytes of the leaf data that begins at {@code offset}, for scans over consecutive entries.
+     * Checks only the format version and the lengths; {@link #parse} checks all rules.
      *
      * @param available number of bytes from {@code offset} to the end of the data
      * @throws MalformedException if the format is unknown, a length is out of range, or there are too few bytes
@@ -182,7 +185,7 @@ public final class EntryLeaf {
         int authorLength = BigEndian.u16(array, offset + 4);
         int tableLength = BigEndian.u16(array, offset + 6);
         long keyLength = BigEndian.u32(array, offset + 8);
-        refuse(problemOfLengths(authorLength, keyLength));
+        rejectIfPresent(problemOfLengths(authorLength, keyLength));
         if (tableLength < 1 || tableLength > TableName.MAX_LENGTH) {
             throw new MalformedException("table has " + tableLength + " bytes, not 1 to " + TableName.MAX_LENGTH);
         }
@@ -194,8 +197,8 @@ public final class EntryLeaf {
     }
 
     /**
-     * Checks leaf data against every rule of the section Entry, and returns a view of it. The array is not copied and
-     * must not change while the view is in use.
+     * Validates leaf data against the rules of LEDGER.md, section Entry, and returns a view of it. The array is not
+     * copied and must not change while the view is in use.
      *
      * @throws MalformedException if a rule is violated, or {@code length} is not exactly the length of the leaf data
      */
@@ -210,15 +213,16 @@ public final class EntryLeaf {
         }
         int authorLength = BigEndian.u16(array, offset + 4);
         int kind = array[offset + 1] & 0xff;
-        refuse(problemOfFields(
+        rejectIfPresent(problemOfFields(
                 kind,
                 array[offset + 2] & 0xff,
                 authorLength,
                 BigEndian.u32(array, offset + 8),
                 BigEndian.u32(array, offset + 12),
                 BigEndian.i64(array, offset + 16)));
-        refuse(PlainText.problem(array, offset + HEAD, authorLength, "author"));
-        refuse(PlainText.problem(array, offset + HEAD + authorLength, BigEndian.u16(array, offset + 6), "table"));
+        rejectIfPresent(PlainText.problem(array, offset + HEAD, authorLength, "author"));
+        rejectIfPresent(
+                PlainText.problem(array, offset + HEAD + authorLength, BigEndian.u16(array, offset + 6), "table"));
         EntryLeaf leaf = new EntryLeaf(array, offset, length);
         if (kind == KIND_DELETE && !MerkleTree.EMPTY_ROOT.matches(array, leaf.digestAt())) {
             throw new MalformedException("value digest of a delete is " + leaf.valueDigest() + ", not H(\"\")");
@@ -226,7 +230,7 @@ public final class EntryLeaf {
         return leaf;
     }
 
-    private static void refuse(@Nullable String problem) throws MalformedException {
+    private static void rejectIfPresent(@Nullable String problem) throws MalformedException {
         if (problem != null) {
             throw new MalformedException(problem);
         }
@@ -267,80 +271,80 @@ public final class EntryLeaf {
         return null;
     }
 
-    /** {@link #KIND_PUT} or {@link #KIND_DELETE}. */
+    /** Returns {@link #KIND_PUT} or {@link #KIND_DELETE}. */
     public int kind() {
         return array[offset + 1];
     }
 
-    /** Length of the salt in bytes: 0, or 16 if the value can be erased. */
+    /** Returns the length of the salt in bytes: 16 if the value is erasable, otherwise 0. */
     public int saltLength() {
         return array[offset + 2];
     }
 
-    /** Whether the next entry of the block belongs to the same batch. */
+    /** Returns whether the next entry of the block belongs to the same batch. */
     public boolean joined() {
         return (array[offset + 3] & FLAG_JOINED) != 0;
     }
 
-    /** Who wrote it; empty if unknown. */
+    /** Returns the id of the principal that wrote the entry, which may be followed by an end user. Empty if unknown. */
     public String author() {
         return new String(array, offset + HEAD, authorLength(), StandardCharsets.UTF_8);
     }
 
-    /** The table written to. */
+    /** Returns the table to which the entry belongs. */
     public TableName table() {
         return TableName.of(new String(array, offset + HEAD + authorLength(), tableLength(), StandardCharsets.UTF_8));
     }
 
-    /** Whether this is the table written to. Cheaper than {@link #table}. */
+    /** Returns whether the entry belongs to the given table. Cheaper than comparing with {@link #table}. */
     public boolean isOf(TableName table) {
         return table.isUtf8(array, offset + HEAD + authorLength(), tableLength());
     }
 
-    /** A copy of the key. */
+    /** Returns a copy of the key. */
     public byte[] key() {
         int from = keyOffset();
         return Arrays.copyOfRange(array, from, from + keyLength());
     }
 
-    /** Index of the key's first byte in the parsed array. */
+    /** Returns the index of the key's first byte in the array that was passed to {@link #parse}. */
     public int keyOffset() {
         return offset + HEAD + authorLength() + tableLength();
     }
 
-    /** Length of the key in bytes. */
+    /** Returns the length of the key in bytes. */
     public int keyLength() {
         return (int) BigEndian.u32(array, offset + 8);
     }
 
-    /** Length of the value in bytes; 0 for a delete. */
+    /** Returns the length of the value in bytes, or 0 for a delete. */
     public int valueLength() {
         return (int) BigEndian.u32(array, offset + 12);
     }
 
-    /** When the entry expires, in microseconds since the Unix epoch; 0 for never. */
+    /** Returns the expiry time in microseconds since the Unix epoch, or 0 if the entry never expires. */
     public long expiresAt() {
         return BigEndian.i64(array, offset + 16);
     }
 
-    /** {@code H(salt || value)}. */
+    /** Returns the stored digest of the value: the SHA-256 of the salt followed by the value. */
     public Hash valueDigest() {
         return Hash.of(array, digestAt(), Hash.LENGTH);
     }
 
-    /** Length of the leaf data in bytes. */
+    /** Returns the length of the leaf data in bytes. */
     public int length() {
         return length;
     }
 
-    /** The entry's hash: the hash of a leaf with this data. */
+    /** Computes the entry's hash, which is the Merkle leaf hash of its leaf data. */
     public Hash hash() {
         return MerkleTree.leafHash(array, offset, length);
     }
 
     /**
-     * Whether these are the salt and the value that were written. Checks the lengths as well as the digest, because the
-     * digest alone does not show where the salt ends.
+     * Returns whether the given salt and value are the ones that were written. Compares their lengths as well as the
+     * digest, because the digest alone does not show where the salt ends.
      */
     public boolean digestMatches(byte[] salt, byte[] value) {
         if (salt.length != saltLength() || value.length != valueLength()) {
@@ -349,7 +353,7 @@ public final class EntryLeaf {
         return digest(salt, value).matches(array, digestAt());
     }
 
-    /** {@code H(salt || value)}. */
+    /** Computes a value digest: the SHA-256 of the salt followed by the value. */
     public static Hash digest(byte[] salt, byte[] value) {
         MessageDigest digest = Sha256.digest();
         digest.update(salt);
@@ -357,7 +361,7 @@ public final class EntryLeaf {
         return Sha256.finish(digest);
     }
 
-    /** Writes the digest of a value without a salt to {@code target} at {@code targetOffset}; allocates nothing. */
+    /** Writes the 32-byte digest of an unsalted value to {@code target} at {@code targetOffset}, without allocating. */
     public static void digest(byte[] value, int offset, int length, byte[] target, int targetOffset) {
         MessageDigest digest = Sha256.digest();
         digest.update(value, offset, length);

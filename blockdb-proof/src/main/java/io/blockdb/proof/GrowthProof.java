@@ -9,19 +9,19 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A consistency proof in its JSON form:
- * {@code {"old_size":m,"new_size":n,"proof":["base64",…],"checkpoint":"the newer note"}}. The checkpoint may be missing
- * if the recipient gets it separately. Parsing is as strict as for a {@link Receipt}.
+ * A consistency proof as it is exchanged in JSON: {@code
+ * {"old_size":m,"new_size":n,"proof":["base64",…],"checkpoint":"the newer note"}}. The checkpoint may be omitted if the
+ * recipient gets it separately. Parsing is as strict as for a {@link Receipt}.
  *
- * @param proof the sizes and the hashes
- * @param checkpoint the newer checkpoint's note, or null
+ * @param proof the two tree sizes and the Merkle path between them
+ * @param checkpoint the signed note of the newer checkpoint, or null if it is omitted
  */
 public record GrowthProof(ConsistencyProof proof, @Nullable String checkpoint) {
     /**
-     * Parses the JSON form.
+     * Parses a consistency proof from JSON.
      *
-     * @param json UTF-8
-     * @throws MalformedException if the JSON has another form
+     * @param json the JSON text in UTF-8
+     * @throws MalformedException if the JSON is not a well-formed consistency proof
      */
     public static GrowthProof parse(byte[] json) throws MalformedException {
         JsonReader reader = new JsonReader(JsonReader.decode(json));
@@ -62,7 +62,7 @@ public record GrowthProof(ConsistencyProof proof, @Nullable String checkpoint) {
         return new GrowthProof(new ConsistencyProof(oldSize, newSize, path), checkpoint);
     }
 
-    /** The JSON form, without white space. */
+    /** Returns the proof as one JSON object without white space. */
     public String toJson() {
         return JsonWriter.toText(json -> {
             json.raw("{\"old_size\":" + proof.oldSize());
@@ -76,10 +76,11 @@ public record GrowthProof(ConsistencyProof proof, @Nullable String checkpoint) {
     }
 
     /**
-     * Checks that the older checkpoint's ledger is the beginning of the newer one's. {@link CheckpointVerifier} checks
-     * the signatures.
+     * Checks that the history of the older checkpoint is a prefix of the newer one's. Does not check their signatures;
+     * use {@link CheckpointVerifier} for that.
      *
-     * @throws ProofException if this does not prove it, or belongs to other checkpoints
+     * @throws ProofException if the proof is invalid, or the checkpoints have other sizes or belong to different
+     *     ledgers
      */
     public void verify(Checkpoint older, Checkpoint newer) throws ProofException {
         String problem = null;

@@ -6,26 +6,27 @@ import java.util.Iterator;
 import java.util.List;
 
 /**
- * Proves that a Merkle tree contains a leaf at a given index (RFC 9162, section 2.1.3). A path is valid only if it has
- * exactly the length that follows from index and size.
+ * An inclusion proof: it shows that a Merkle tree contains a leaf at a given index (RFC 9162, section 2.1.3). A path is
+ * valid only if it has exactly the length that follows from index and size.
  *
- * <p>An instance can hold any content, because it comes from outside. Values out of range prove nothing.
+ * <p>The constructor validates nothing, because proofs come from untrusted sources. {@link #proves} returns false for
+ * an index or size that is out of range.
  *
  * @param index index of the leaf, 0 for the first
  * @param size number of leaves of the tree
  * @param path hashes of the siblings, from the leaf upwards
  */
 public record InclusionProof(long index, long size, List<Hash> path) {
-    /** Copies the path. */
+    /** Creates a proof with an immutable copy of the path. */
     public InclusionProof {
         path = List.copyOf(path);
     }
 
     /**
-     * Builds the proof for the leaf at {@code index} of a tree of {@code size} leaves, in time proportional to the
+     * Builds the proof for the leaf at {@code index} in a tree of {@code size} leaves. Takes time proportional to the
      * size, so it is meant for small trees such as the entries of a block.
      *
-     * @param leafHashes the leaves' hashes, 32 bytes each, without gaps; <b>overwritten</b>
+     * @param leafHashes the concatenated leaf hashes, 32 bytes each; <b>overwritten</b>
      */
     public static InclusionProof build(byte[] leafHashes, int index, int size) {
         if (index < 0 || index >= size || size > leafHashes.length / Hash.LENGTH) {
@@ -44,7 +45,7 @@ public record InclusionProof(long index, long size, List<Hash> path) {
         return new InclusionProof(index, size, path);
     }
 
-    /** The hashes of a valid path that are to the left of the leaf, from left to right. */
+    /** Returns the sibling hashes that lie to the left of the leaf, from left to right. The path must be valid. */
     List<Hash> leftSiblings() {
         List<Hash> left = new ArrayList<>();
         Iterator<Hash> siblings = path.iterator();
@@ -58,7 +59,10 @@ public record InclusionProof(long index, long size, List<Hash> path) {
         return left;
     }
 
-    /** Whether this proves that the tree with this root contains {@code leafHash} at the index (RFC 9162, 2.1.3.2). */
+    /**
+     * Returns whether this proof shows that the tree with the given root contains {@code leafHash} at the proof's index
+     * (RFC 9162, 2.1.3.2).
+     */
     public boolean proves(Hash leafHash, Hash root) {
         if (index < 0 || index >= size || size > EntryLeaf.NUMBER_MAX) {
             return false;
@@ -72,7 +76,7 @@ public record InclusionProof(long index, long size, List<Hash> path) {
             }
             if ((fn & 1) == 1 || fn == sn) {
                 hash = MerkleTree.nodeHash(sibling, hash);
-                // On levels where the node has no sibling, it moves up unchanged.
+                // Skip the levels on which the node has no sibling, because its hash moves up unchanged there.
                 while ((fn & 1) == 0 && fn != 0) {
                     fn >>>= 1;
                     sn >>>= 1;

@@ -8,11 +8,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the JSON of a receipt (RFC 8259) and nothing beyond it: no byte-order mark, no lone surrogates, only white
- * space around the value, numbers as {@code 0|[1-9][0-9]*} up to 2^53 - 1. A general parser is not used, because its
- * lenient features would have to be found and disabled in every release.
+ * A strict pull parser for the JSON of proofs (RFC 8259). It accepts no byte-order mark, no lone surrogates, only white
+ * space around the value, and only numbers that match {@code 0|[1-9][0-9]*} up to 2^53 - 1. A general-purpose parser is
+ * not used, because its lenient features would have to be found and disabled in each of its releases.
  *
- * <p>Threading: one thread.
+ * <p>Threading: not thread-safe.
  *
  * @hidden
  */
@@ -20,31 +20,30 @@ import org.jspecify.annotations.Nullable;
 public final class JsonReader {
     private static final int ESCAPED_DIGITS = 4;
 
-    /** What the JDK's fast decoder makes of bytes that are not UTF-8. */
     private final String text;
 
-    private int at;
+    private int position;
 
     public JsonReader(String text) {
         this.text = text;
     }
 
     /**
-     * Reads one item of an array.
+     * Parses one element of a JSON array.
      *
-     * @param <T> the item
+     * @param <T> the type of the parsed element
      */
     public interface Item<T> {
-        /** Consumes the item. */
+        /** Consumes the element at the reader's position, and returns it. */
         T read(JsonReader reader) throws MalformedException;
     }
 
-    /** A reader of UTF-8. */
+    /** Creates a reader over JSON in UTF-8, and rejects bytes that are not valid UTF-8. */
     public static JsonReader of(byte[] utf8) throws MalformedException {
         return new JsonReader(decode(utf8));
     }
 
-    /** The value of a field that an object must have. */
+    /** Returns the value of a mandatory field, or reports the field as missing if the value is null. */
     public static <T> T required(@Nullable T value, String name) throws MalformedException {
         if (value == null) {
             throw new MalformedException("the field '" + name + "' is missing");
@@ -62,19 +61,19 @@ public final class JsonReader {
     }
 
     private MalformedException malformed(String what) {
-        return new MalformedException("not the JSON of a proof: " + what + " at character " + at);
+        return new MalformedException("not the JSON of a proof: " + what + " at character " + position);
     }
 
     private char next() throws MalformedException {
-        if (at == text.length()) {
+        if (position == text.length()) {
             throw malformed("unexpected end");
         }
-        return text.charAt(at++);
+        return text.charAt(position++);
     }
 
     private void skipWhiteSpace() {
-        while (at < text.length() && " \t\r\n".indexOf(text.charAt(at)) >= 0) {
-            at++;
+        while (position < text.length() && " \t\r\n".indexOf(text.charAt(position)) >= 0) {
+            position++;
         }
     }
 
@@ -85,12 +84,12 @@ public final class JsonReader {
         }
     }
 
-    /** Consumes the character if it is the next one after any white space. */
+    /** Skips white space, and consumes the next character if it is the expected one. Returns whether it was. */
     public boolean accept(char expected) {
         skipWhiteSpace();
-        boolean there = at < text.length() && text.charAt(at) == expected;
+        boolean there = position < text.length() && text.charAt(position) == expected;
         if (there) {
-            at++;
+            position++;
         }
         return there;
     }
@@ -98,7 +97,7 @@ public final class JsonReader {
     /** Checks that only white space follows. */
     public void end() throws MalformedException {
         skipWhiteSpace();
-        if (at < text.length()) {
+        if (position < text.length()) {
             throw malformed("unexpected data after the object");
         }
     }
@@ -107,8 +106,8 @@ public final class JsonReader {
     public String string() throws MalformedException {
         expect('"');
         String plain = plainCharacters();
-        if (text.startsWith("\"", at)) {
-            at++;
+        if (text.startsWith("\"", position)) {
+            position++;
             return plain;
         }
         StringBuilder string = new StringBuilder(plain);
@@ -122,14 +121,14 @@ public final class JsonReader {
         return string.toString();
     }
 
-    /** Consumes the characters of a string that stand for themselves and need no further check. */
+    /** Consumes and returns a run of string characters that need neither unescaping nor a surrogate check. */
     private String plainCharacters() {
-        int from = at;
+        int from = position;
         int end = from;
         while (end < text.length() && isPlain(text.charAt(end))) {
             end++;
         }
-        at = end;
+        position = end;
         return text.substring(from, end);
     }
 
@@ -179,24 +178,27 @@ public final class JsonReader {
     /** Reads a number from 0 to 2^53 - 1. */
     public long number() throws MalformedException {
         skipWhiteSpace();
-        int from = at;
+        int from = position;
         long number = 0;
-        while (at < text.length() && text.charAt(at) >= '0' && text.charAt(at) <= '9') {
-            number = number * 10 + (text.charAt(at) - '0');
-            at++;
+        while (position < text.length() && text.charAt(position) >= '0' && text.charAt(position) <= '9') {
+            number = number * 10 + (text.charAt(position) - '0');
+            position++;
             if (number > EntryLeaf.NUMBER_MAX) {
                 throw malformed("a number above 2^53 - 1");
             }
         }
-        boolean leadingZero = at - from > 1 && text.charAt(from) == '0';
-        boolean goesOn = at < text.length() && ".eE".indexOf(text.charAt(at)) >= 0;
-        if (at == from || leadingZero || goesOn) {
+        boolean leadingZero = position - from > 1 && text.charAt(from) == '0';
+        boolean goesOn = position < text.length() && ".eE".indexOf(text.charAt(position)) >= 0;
+        if (position == from || leadingZero || goesOn) {
             throw malformed("expected a number without sign, fraction, exponent or leading zeros");
         }
         return number;
     }
 
-    /** Consumes the character before a field, and the name of the field, which must be the expected one. */
+    /**
+     * Consumes the delimiter {@code before}, the expected field name and the colon. Returns this reader, positioned at
+     * the field's value.
+     */
     public JsonReader field(char before, String name) throws MalformedException {
         expect(before);
         if (!string().equals(name)) {
@@ -206,13 +208,19 @@ public final class JsonReader {
         return this;
     }
 
-    /** Begins an object whose fields may have any order. Returns the name of the first one, or null if it has none. */
+    /**
+     * Consumes the start of an object whose fields may come in any order. Returns the first field's name, or null if
+     * the object is empty.
+     */
     public @Nullable String firstName() throws MalformedException {
         expect('{');
         return accept('}') ? null : name();
     }
 
-    /** After the value of a field, returns the name of the next one, or null at the end of the object. */
+    /**
+     * Returns the name of the next field, or null at the end of the object. The caller must have consumed the previous
+     * field's value.
+     */
     public @Nullable String nextName() throws MalformedException {
         if (accept(',')) {
             return name();
@@ -227,12 +235,12 @@ public final class JsonReader {
         return name;
     }
 
-    /** Passes over the value of a field that the caller does not know. Only its strings and brackets are checked. */
+    /** Skips the value of an unknown field. Validates only its strings and the nesting depth of its brackets. */
     public void skipValue() throws MalformedException {
         int depth = 0;
         for (char c = next(); depth > 0 || (c != ',' && c != '}'); c = next()) {
             if (c == '"') {
-                at--;
+                position--;
                 String unused = string();
             } else if (c == '{' || c == '[') {
                 depth++;
@@ -240,10 +248,10 @@ public final class JsonReader {
                 throw malformed("a bracket that closes nothing");
             }
         }
-        at--;
+        position--;
     }
 
-    /** Reads a string of canonical base64. */
+    /** Reads a string in canonical base64, and returns the decoded bytes. */
     public byte[] bytes() throws MalformedException {
         return CanonicalBase64.decode(string(), "a field");
     }
@@ -253,36 +261,36 @@ public final class JsonReader {
         return Receipt.hashes(strings(), "a path");
     }
 
-    /** Reads the number of a format's version, which must be the known one. */
+    /** Reads a format's version number, and rejects any version but {@code known}. */
     public void version(String what, int known) throws MalformedException {
         Receipt.checkVersion(what, number(), known);
     }
 
-    /** Reads a receipt. */
+    /** Reads a receipt object without verifying it. */
     public Receipt receipt() throws MalformedException {
         return Receipt.read(this);
     }
 
-    /** Reads a page of a proof of state, without its closing brace. */
+    /** Reads one page of a state proof except for its closing brace, so that the caller can read further fields. */
     public StateProof openPage() throws MalformedException {
         return StateProof.readOpen(this);
     }
 
-    /** Reads a consistency proof. */
+    /** Reads a consistency proof object without verifying it. */
     public GrowthProof growth() throws MalformedException {
         return GrowthProof.read(this);
     }
 
-    /** Reads a part of a bundle. */
+    /** Reads one part of a transaction's bundle without verifying it. */
     public Bundle.Part part() throws MalformedException {
         return Bundle.Part.read(this);
     }
 
-    /** Consumes the literal null if it is next. */
+    /** Consumes the literal null if it comes next, and returns whether it did. */
     public boolean acceptNull() {
         skipWhiteSpace();
-        boolean there = text.startsWith("null", at);
-        at += there ? "null".length() : 0;
+        boolean there = text.startsWith("null", position);
+        position += there ? "null".length() : 0;
         return there;
     }
 
@@ -291,7 +299,7 @@ public final class JsonReader {
         return list(JsonReader::string);
     }
 
-    /** Reads an array. */
+    /** Reads an array, and parses each element with {@code item}. */
     public <T> List<T> list(Item<T> item) throws MalformedException {
         expect('[');
         List<T> items = new ArrayList<>();

@@ -5,34 +5,35 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**
- * Holds private Ed25519 keys and signs with them. {@link SigningKey} holds one in this process. Other holders ask a key
- * service or a hardware module, so that the key never enters the process.
+ * Holds private Ed25519 keys and signs with them. {@link SigningKey} holds a key in this process. Other implementations
+ * call a key management service or a hardware security module, so that the key never enters the process.
  *
- * <p>Every call must end within a time limit. {@code toString} names the holder in messages and must show no secret.
+ * <p>Every call must return or fail within a bounded time. {@code toString} names the holder in messages, and must not
+ * reveal a secret.
  *
- * <p>Threading: any thread, also several at once.
+ * <p>Threading: implementations must be thread-safe.
  */
 public interface KeyHolder {
     /**
-     * The public keys that this holder can sign for, 32 bytes each, oldest first. There is at least one. A new ledger
-     * and a rotation take the last one.
+     * Returns the public keys for which this holder can sign, 32 bytes each, oldest first. The list is never empty. A
+     * new ledger and a key rotation use the last key.
      *
-     * @throws IOException if the holder cannot tell now; the message says why
+     * @throws IOException if the keys cannot be listed at present; the message gives the reason
      */
     List<byte[]> publicKeys() throws IOException;
 
     /**
-     * Signs a message, and returns 64 bytes (RFC 8032, 5.1.6).
+     * Signs a message, and returns the 64-byte signature (RFC 8032, 5.1.6).
      *
-     * @param publicKey one of {@link #publicKeys}
-     * @throws IOException if the holder cannot sign now; the message says why
+     * @param publicKey selects the private key; one of {@link #publicKeys}
+     * @throws IOException if the holder cannot sign at present; the message gives the reason
      */
     byte[] sign(byte[] publicKey, byte[] message) throws IOException;
 
     /**
-     * As {@link #sign}, and checks the signature as every verifier will.
+     * Signs a message through {@link #sign}, and verifies the signature before returning it.
      *
-     * @throws IOException also if the public key or the signature is invalid
+     * @throws IOException if the holder cannot sign, or the public key or the signature is invalid
      */
     static byte[] signChecked(KeyHolder holder, byte[] publicKey, byte[] message) throws IOException {
         if (holder instanceof SigningKey own) {
@@ -57,9 +58,10 @@ public interface KeyHolder {
     }
 
     /**
-     * Tests that a holder can sign with a key. The signed text has one line, so it is no checkpoint.
+     * Tests that a holder can produce a valid signature for a key. The test message has only one line, so its signature
+     * cannot be passed off as a checkpoint's.
      *
-     * @throws IOException as {@link #signChecked}
+     * @throws IOException if the holder cannot sign, or the public key or the signature is invalid
      */
     static void test(KeyHolder holder, byte[] publicKey) throws IOException {
         signChecked(holder, publicKey, "BlockDB tests this key.\n".getBytes(StandardCharsets.US_ASCII));

@@ -10,9 +10,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The trusted signers of one or more ledgers. A key counts only for the ledger that it names.
+ * The trusted signers of one or more ledgers, with a {@link CheckpointVerifier} for each ledger. A key counts only for
+ * the ledger that its name identifies.
  *
- * <p>Immutable; may be used from any thread.
+ * <p>Immutable and thread-safe.
  */
 public final class Keyring {
     private final Map<LedgerId, CheckpointVerifier> verifiers = new LinkedHashMap<>();
@@ -21,10 +22,10 @@ public final class Keyring {
     private final Map<VerifierKey, KeyEnd> ends;
 
     /**
-     * Creates the verifiers of all ledgers that the keys name.
+     * Creates a keyring with a verifier for each ledger that the keys name.
      *
-     * @param signers each may have keys of several ledgers
-     * @param threshold how many signers must have signed a checkpoint, in every ledger
+     * @param signers the trusted signers, each of which may have keys of several ledgers
+     * @param threshold how many distinct signers must have signed a checkpoint; the same for every ledger
      * @throws IllegalArgumentException if {@link CheckpointVerifier} does not accept the signers of a ledger
      */
     public Keyring(List<Signer> signers, int threshold) {
@@ -32,7 +33,7 @@ public final class Keyring {
     }
 
     /**
-     * The keyring of a key list.
+     * Creates the keyring for a key list, in which the keys in {@code ends} are retired.
      *
      * @hidden
      */
@@ -64,13 +65,16 @@ public final class Keyring {
         base.verifiers.forEach((ledger, verifier) -> verifiers.put(ledger, verifier.forThePast(policy)));
     }
 
-    /** The same keys for evidence about the past, as {@link CheckpointVerifier#forThePast} checks it. */
+    /**
+     * Returns a keyring for evidence about the past, in which retired keys count as in
+     * {@link CheckpointVerifier#forThePast}.
+     */
     public Keyring forThePast(RetiredKeyPolicy policy) {
         return new Keyring(this, policy);
     }
 
     /**
-     * The keys that no key list has ended.
+     * Returns the keys of all ledgers that the key list, if any, has not retired.
      *
      * @hidden
      */
@@ -93,7 +97,7 @@ public final class Keyring {
     }
 
     /**
-     * How many signers must have signed a checkpoint.
+     * Returns how many distinct signers must have signed a checkpoint.
      *
      * @hidden
      */
@@ -102,16 +106,17 @@ public final class Keyring {
         return threshold;
     }
 
-    /** The ledgers, in the order of their first keys. */
+    /** Returns the ledgers that have a key in this keyring, in the order in which their keys were first given. */
     public List<LedgerId> ledgers() {
         return List.copyOf(verifiers.keySet());
     }
 
     /**
-     * Adds the first key of each shard that has no key here. Adds none if the threshold is above 1, because one key
-     * cannot reach it. Adds none if a key list has ended a key, because a first key may then be retired too.
+     * Returns a keyring that also trusts the block-0 key of each shard for which this keyring has no key. Returns this
+     * keyring unchanged if the threshold is above 1, which a single key cannot reach, or if a key list has retired any
+     * key, because a block-0 key may then be retired too.
      *
-     * @param proved a layout whose receipt the caller has checked
+     * @param proved a shard layout whose receipt the caller has verified
      */
     public Keyring following(ShardLayout proved) {
         if (threshold > 1 || !ends.isEmpty()) {
@@ -127,9 +132,9 @@ public final class Keyring {
     }
 
     /**
-     * The verifier of a ledger.
+     * Returns the verifier for a ledger's checkpoints.
      *
-     * @throws ProofException if no key belongs to it
+     * @throws ProofException if the keyring has no key of that ledger
      */
     public CheckpointVerifier of(LedgerId ledger) throws ProofException {
         CheckpointVerifier verifier = verifiers.get(ledger);
@@ -142,12 +147,16 @@ public final class Keyring {
         return verifier;
     }
 
-    /** The verifier of the first ledger. */
+    /** Returns the verifier of the ledger whose key was given first. */
     CheckpointVerifier first() {
         return verifiers.values().iterator().next();
     }
 
-    /** As {@link #of(LedgerId)}, for the ledger that the checkpoint of a receipt names. */
+    /**
+     * Returns the verifier for the ledger that a receipt's checkpoint names.
+     *
+     * @throws ProofException if the checkpoint is malformed, or the keyring has no key of that ledger
+     */
     public CheckpointVerifier of(Receipt receipt) throws ProofException {
         try {
             return of(Checkpoint.parse(receipt.checkpoint()).origin().ledgerId());

@@ -1,8 +1,8 @@
 package io.blockdb.proof;
 
 /**
- * Bytes or text violate a rule of LEDGER.md. The message names the rule but no location. Callers that read a file know
- * the location, and report it with a {@link io.blockdb.base.CorruptionException}.
+ * Thrown when bytes or text violate a format rule of LEDGER.md. The message names the rule, but no file or offset. A
+ * caller that reads a file reports the location with a {@link io.blockdb.base.CorruptionException}.
  */
 public final class MalformedException extends Exception {
     private static final long serialVersionUID = 1L;
@@ -10,7 +10,11 @@ public final class MalformedException extends Exception {
     private final String reason;
     private final boolean tooNew;
 
-    /** @param reason the violated rule, and what was found instead */
+    /**
+     * Creates an exception for malformed data.
+     *
+     * @param reason the violated rule, and what was found instead
+     */
     public MalformedException(String reason) {
         this(reason, false);
     }
@@ -21,7 +25,10 @@ public final class MalformedException extends Exception {
         this.tooNew = tooNew;
     }
 
-    /** Reports a version that is newer than this program knows. The bytes are not necessarily damaged. */
+    /**
+     * Creates the exception for a format version that is newer than this release supports. The data is not necessarily
+     * corrupt.
+     */
     static MalformedException tooNew(String what, int found, int newest) {
         return new MalformedException(
                 what + " " + found + " is too new: this version of BlockDB knows " + what + " " + newest
@@ -29,13 +36,13 @@ public final class MalformedException extends Exception {
                 true);
     }
 
-    /** The violated rule, and what was found instead. */
+    /** Returns the violated rule, and what was found instead. Never null. */
     @Override
     public String getMessage() {
         return reason;
     }
 
-    /** Whether the bytes have a newer version than this program knows, so that they may be valid. */
+    /** Returns whether the data has a newer format version than this release supports, and so may well be valid. */
     public boolean isTooNew() {
         return tooNew;
     }

@@ -5,18 +5,18 @@ import java.security.MessageDigest;
 import java.util.List;
 
 /**
- * The Merkle tree of RFC 6962, section 2.1 (RFC 9162, section 2.1.1): {@code leaf(d) = H(0x00 || d)},
- * {@code node(l, r) = H(0x01 || l || r)}, the left subtree of n leaves has the largest power of two below n leaves. A
- * node without a sibling is not duplicated: its hash moves up unchanged.
+ * The Merkle tree of RFC 6962, section 2.1 (RFC 9162, section 2.1.1): {@code leaf(d) = H(0x00 || d)} and
+ * {@code node(l, r) = H(0x01 || l || r)}, where H is SHA-256. In a tree of n leaves, the size of the left subtree is
+ * the largest power of two below n. A node without a sibling is not duplicated: its hash moves up unchanged.
  *
- * <p>The static methods hash leaves and whole trees. An instance is the right edge of a growing tree. It keeps one hash
- * for each perfect subtree, that is for each 1 bit of {@link #size}, so it can compute the root after every leaf with
- * O(log n) memory. The ledger tree is maintained like this.
+ * <p>The static methods hash leaves and whole trees. An instance is the right edge (frontier) of a growing tree. It
+ * keeps one hash for each perfect subtree, that is for each 1 bit of {@link #size}, so it can compute the root after
+ * every leaf with O(log n) memory. The ledger tree is maintained like this.
  *
- * <p>Threading: static methods from any thread; an instance is used by one thread at a time.
+ * <p>Threading: the static methods are thread-safe. An instance is not.
  */
 public final class MerkleTree {
-    /** Root of the tree without leaves: {@code H("")}. */
+    /** The root of the empty tree: the SHA-256 of the empty string. */
     public static final Hash EMPTY_ROOT = Sha256.finish(Sha256.digest());
 
     private static final int LENGTH = Hash.LENGTH;
@@ -25,16 +25,19 @@ public final class MerkleTree {
     /** A tree with at most 2^53 - 1 leaves has at most 53 perfect subtrees. */
     private static final int EDGE_MAX = 53;
 
-    /** Roots of the perfect subtrees, left (largest) to right, with room for the next leaf. */
+    /**
+     * The concatenated roots of the perfect subtrees, from left (largest) to right, with one spare slot for the next
+     * leaf.
+     */
     private final byte[] edge = new byte[(EDGE_MAX + 1) * LENGTH];
 
     private long size;
 
-    /** A tree without leaves. */
+    /** Creates an empty tree. */
     public MerkleTree() {}
 
     /**
-     * Continues a tree from its right edge.
+     * Restores a tree from its right edge, so that further leaves can be appended.
      *
      * @param size number of leaves
      * @param subtrees roots of the perfect subtrees, the largest first: one for each 1 bit of the size
@@ -49,12 +52,12 @@ public final class MerkleTree {
         }
     }
 
-    /** Hash of a leaf whose data is the whole array. */
+    /** Computes the leaf hash of {@code data}: the SHA-256 of a zero byte followed by the data. */
     public static Hash leafHash(byte[] data) {
         return leafHash(data, 0, data.length);
     }
 
-    /** Hash of a leaf whose data is {@code data[offset, offset + length)}. */
+    /** Computes the leaf hash of {@code data[offset, offset + length)}. */
     public static Hash leafHash(byte[] data, int offset, int length) {
         MessageDigest digest = Sha256.digest();
         digest.update(LEAF_PREFIX);
@@ -62,7 +65,10 @@ public final class MerkleTree {
         return Sha256.finish(digest);
     }
 
-    /** Writes the hash of a leaf, 32 bytes, to {@code target} at {@code targetOffset}; allocates nothing. */
+    /**
+     * Writes the 32-byte leaf hash of {@code data[offset, offset + length)} to {@code target} at {@code targetOffset},
+     * without allocating.
+     */
     public static void leafHash(byte[] data, int offset, int length, byte[] target, int targetOffset) {
         MessageDigest digest = Sha256.digest();
         digest.update(LEAF_PREFIX);
@@ -70,7 +76,7 @@ public final class MerkleTree {
         Sha256.finish(digest, target, targetOffset);
     }
 
-    /** Hash of the node above two others. */
+    /** Computes the hash of an interior node from the hashes of its two children. */
     public static Hash nodeHash(Hash left, Hash right) {
         byte[] children = new byte[2 * LENGTH];
         left.copyTo(children, 0);
@@ -80,8 +86,8 @@ public final class MerkleTree {
     }
 
     /**
-     * Writes the hash of the node above two others, 32 bytes, to {@code target} at {@code targetOffset}; allocates
-     * nothing. The target may overlap the children.
+     * Writes the 32-byte hash of an interior node to {@code target} at {@code targetOffset}, without allocating. The
+     * target may overlap the children.
      *
      * @param children holds the left child's hash at {@code offset}, and the right child's hash directly after it
      */
@@ -95,7 +101,7 @@ public final class MerkleTree {
     /**
      * Computes the root of a tree with {@code count} leaves.
      *
-     * @param leafHashes the leaves' hashes, 32 bytes each, without gaps; <b>overwritten</b>, so that a commit needs no
+     * @param leafHashes the concatenated leaf hashes, 32 bytes each; <b>overwritten</b>, so that a commit needs no
      *     second array
      */
     public static Hash root(byte[] leafHashes, int count) {
@@ -125,7 +131,7 @@ public final class MerkleTree {
         return pairs + width % 2;
     }
 
-    /** Number of leaves appended so far. */
+    /** Returns the number of leaves in the tree. */
     public long size() {
         return size;
     }
@@ -150,7 +156,7 @@ public final class MerkleTree {
         size++;
     }
 
-    /** Root of the tree with the leaves appended so far. */
+    /** Computes the root over all leaves appended so far. */
     public Hash root() {
         int top = Long.bitCount(size);
         if (top == 0) {

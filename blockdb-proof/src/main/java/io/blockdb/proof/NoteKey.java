@@ -12,22 +12,23 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The public key of any log (C2SP signed-note) or of a witness (C2SP tlog-cosignature). {@link #toString} is its
- * published form, {@code name+key_id+base64(type || public key)}. Immutable, compared by value.
+ * The public key of a transparency log (C2SP signed-note), which need not be a BlockDB ledger, or of a witness (C2SP
+ * tlog-cosignature). {@link #toString} returns its published form, {@code name+key_id+base64(type || public key)}.
+ * Immutable, and compared by value.
  *
  * @hidden
  */
 @Internal
 public final class NoteKey {
-    /** The type of a log's key: Ed25519 over the text. */
+    /** The signature type of a log's key, which signs the note's text with Ed25519. */
     static final byte LOG = 1;
 
-    /** The type of a witness's key: Ed25519 over a time and the text. */
+    /** The signature type of a witness's key, which signs a timestamp and the note's text with Ed25519. */
     static final byte WITNESS = 4;
 
     private static final int SIGNATURE_LENGTH = 64;
 
-    /** The last second of the year 9999. */
+    /** The latest valid time of a cosignature, in seconds since the Unix epoch: the end of the year 9999. */
     private static final long SECONDS_MAX = 253_402_300_799L;
 
     private final String name;
@@ -61,25 +62,26 @@ public final class NoteKey {
     }
 
     /**
-     * Parses the key of a log.
+     * Parses the published form of a log's key.
      *
-     * @throws MalformedException if the text is anything else
+     * @throws MalformedException if the text is not a valid log key
      */
     public static NoteKey ofLog(String text) throws MalformedException {
         return parse(text, LOG, false);
     }
 
     /**
-     * Parses the key of a witness.
+     * Parses the published form of a witness's key.
      *
-     * @throws MalformedException if the text is anything else
+     * @throws MalformedException if the text is not a valid witness key
      */
     public static NoteKey ofWitness(String text) throws MalformedException {
         return parse(text, WITNESS, false);
     }
 
     /**
-     * Parses a key of a policy. It has the expected type, or an unknown one. A key of an unknown type signs nothing.
+     * Parses a key in a witness policy, which must have the given signature type or an unknown one. A key of an unknown
+     * type never counts as having signed.
      */
     static NoteKey ofPolicy(String text, byte type) throws MalformedException {
         return parse(text, type, true);
@@ -98,7 +100,8 @@ public final class NoteKey {
         }
         byte[] publicKey = Arrays.copyOfRange(typed, 1, typed.length);
         if (allowUnknown && !isKnown(typed[0]) && parts[1].matches("[0-9a-f]{8}")) {
-            // Each type defines its own key_id, so this one cannot be checked.
+            // Each signature type defines how its key_id is computed, so the key_id of an unknown type cannot be
+            // checked.
             return new NoteKey(parts[0], typed[0], publicKey, parts[1]);
         }
         String whose = "the key of the " + owner + " '" + parts[0] + "'";
@@ -117,7 +120,7 @@ public final class NoteKey {
         return key;
     }
 
-    /** The name in its signature lines. */
+    /** Returns the key name, as it appears in signature lines. */
     public String name() {
         return name;
     }
@@ -130,23 +133,24 @@ public final class NoteKey {
         return keyId;
     }
 
-    /** Whether the same private key signs for both, whatever their names are. */
+    /** Returns whether both keys have the same public key bytes, regardless of their names. */
     boolean hasSameHolder(NoteKey other) {
         return Arrays.equals(publicKey, other.publicKey);
     }
 
-    /** What a witness signs. */
+    /** Returns the message that a witness signs to cosign a note at the given time, in seconds since the Unix epoch. */
     static byte[] cosigned(long seconds, SignedNote note) {
         return ("cosignature/v1\ntime " + seconds + "\n" + note.text()).getBytes(UTF_8);
     }
 
-    /** The Unix time in a valid line of a witness. */
+    /** Returns the time in a valid cosignature line, in seconds since the Unix epoch. */
     static long seconds(SignedNote.Line line) {
         return ByteBuffer.wrap(line.signature()).getLong();
     }
 
     /**
-     * The first line of this key in a note, or null if it has none or the type of the key is unknown.
+     * Verifies all signature lines of this key in a note, and returns the first. Returns null if there is none, or if
+     * the key's type is unknown.
      *
      * @throws ProofException if any line of this key is invalid
      */

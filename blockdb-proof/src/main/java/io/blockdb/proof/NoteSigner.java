@@ -6,7 +6,8 @@ import io.blockdb.base.Internal;
 import java.nio.ByteBuffer;
 
 /**
- * The private key of a witness, or the key with which a ledger submits to witnesses. Immutable.
+ * A private key that signs notes: either a witness's key, or the submission key with which a ledger authenticates its
+ * checkpoints to witnesses. Immutable.
  *
  * @hidden
  */
@@ -26,30 +27,37 @@ public final class NoteSigner {
         this.key = new NoteKey(name, type, Ed25519.publicKey(seed));
     }
 
-    /** The key of a witness, for {@link #cosign}. */
+    /** Creates a witness's signer from its private key, for use with {@link #cosign}. */
     public static NoteSigner ofWitness(String name, byte[] seed) {
         return new NoteSigner(name, NoteKey.WITNESS, seed);
     }
 
-    /** The submission key of a log, for {@link #sign} (LEDGER.md, section Witnesses and timestamps). */
+    /**
+     * Derives a log's submission key from its origin and a secret, for use with {@link #sign} (LEDGER.md, section
+     * Witnesses and timestamps).
+     */
     public static NoteSigner ofSubmissions(String origin, String secret) {
         var digest = Sha256.digest();
         digest.update(("blockdb submission key\n" + origin + "\n" + secret).getBytes(UTF_8));
         return new NoteSigner(origin, NoteKey.LOG, Sha256.finish(digest).toBytes());
     }
 
-    /** The public key. */
+    /** Returns the corresponding public key. */
     public NoteKey key() {
         return key;
     }
 
-    /** The line of a log. */
+    /** Signs the note's text as a log, and returns the signature line. */
     public SignedNote.Line sign(SignedNote note) {
         return new SignedNote.Line(
                 key.name(), key.keyId(), Ed25519.sign(seed, note.text().getBytes(UTF_8)));
     }
 
-    /** The line of a witness that has seen the note at a Unix time. */
+    /**
+     * Cosigns the note as a witness, and returns the signature line.
+     *
+     * @param seconds when the witness saw the note, in seconds since the Unix epoch
+     */
     public SignedNote.Line cosign(SignedNote note, long seconds) {
         byte[] signature = Ed25519.sign(seed, NoteKey.cosigned(seconds, note));
         return new SignedNote.Line(

@@ -3,8 +3,9 @@ package io.blockdb.proof;
 import io.blockdb.base.LedgerId;
 
 /**
- * The name of a ledger in its checkpoints, and of all its keys: {@code <name>/<ledger id in lower-case hex>}
- * (LEDGER.md, section Ledger tree and checkpoint). Block 0 fixes it. {@link #toString} returns this text.
+ * The name that identifies a ledger in its checkpoints, and which is also the key name of all its keys:
+ * {@code <name>/<ledger id in lower-case hex>} (LEDGER.md, section Ledger tree and checkpoint). It is fixed by block 0.
+ * {@link #toString} returns this text.
  *
  * @param name one or more printable ASCII characters, 0x21 to 0x7E, without {@code +}; slashes are allowed
  * @param ledgerId the ledger's id
@@ -13,7 +14,11 @@ public record Origin(String name, LedgerId ledgerId) {
     /** The default name of a ledger. */
     public static final String DEFAULT_NAME = "blockdb";
 
-    /** @throws IllegalArgumentException if the name is empty or contains a character that is not allowed */
+    /**
+     * Creates an origin, and validates the name.
+     *
+     * @throws IllegalArgumentException if the name is empty or contains a character that is not allowed
+     */
     public Origin {
         if (name.isEmpty()) {
             throw new IllegalArgumentException("the ledger's name is empty");
@@ -31,7 +36,7 @@ public record Origin(String name, LedgerId ledgerId) {
     /**
      * Parses {@code <name>/<ledger id>}.
      *
-     * @throws MalformedException if the text is anything else
+     * @throws MalformedException if the text is not a valid origin
      */
     public static Origin parse(String text) throws MalformedException {
         int slash = text.lastIndexOf('/');

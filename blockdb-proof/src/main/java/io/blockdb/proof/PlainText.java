@@ -4,13 +4,17 @@ import io.blockdb.base.Utf8;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the text of authors and table names, for which LEDGER.md allows: UTF-8 as Unicode defines it (shortest forms,
- * no surrogates) without the control characters U+0000 to U+001F and U+007F to U+009F.
+ * Validates authors and table names. LEDGER.md requires well-formed UTF-8 (shortest forms, no surrogates) without the
+ * control characters U+0000 to U+001F and U+007F to U+009F.
  */
 final class PlainText {
     private PlainText() {}
 
-    /** Returns what is wrong with the text, or null. Handles printable ASCII, the usual case, without an allocation. */
+    /**
+     * Returns why the text is invalid, or null if it is valid. Does not allocate for printable ASCII, the usual case.
+     *
+     * @param what the name of the field, for the message
+     */
     static @Nullable String problem(byte[] array, int offset, int length, String what) {
         for (int i = offset; i < offset + length; i++) {
             byte b = array[i];

@@ -1,8 +1,8 @@
 package io.blockdb.proof;
 
 /**
- * A receipt, a checkpoint or a consistency proof is not valid. The message says which check failed and what was found,
- * and is meant for the person who relies on the proof.
+ * Thrown when a receipt, a checkpoint or another proof is not valid. The message says which check failed and what was
+ * found, and is meant for the person who relies on the proof.
  */
 public final class ProofException extends Exception {
     private static final long serialVersionUID = 1L;
@@ -10,38 +10,41 @@ public final class ProofException extends Exception {
     private final Step step;
     private final String reason;
 
-    /** The checks, in the order of LEDGER.md, section Receipt. */
+    /** The checks that a proof can fail. The numbered steps are those of LEDGER.md, section Receipt. */
     public enum Step {
-        /** First of all: the form of the data to check. */
+        /** Checks that the proof is well-formed, before any other step. */
         FORM("form"),
-        /** 1: the checkpoint's origin and its signatures. */
+        /** Step 1: checks the checkpoint's origin and signatures. */
         CHECKPOINT("checkpoint"),
-        /** 2: the block's header. */
+        /** Step 2: checks the block header, and that it matches the receipt and the checkpoint. */
         HEADER("header"),
-        /** 3: the entry's leaf data, its table and its key. */
+        /** Step 3: checks the entry's leaf data, and that it has the receipt's table and key. */
         ENTRY("entry"),
-        /** 4: the value and its salt. */
+        /** Step 4: checks the value and its salt against the digest in the entry. */
         VALUE("value"),
-        /** 5: that the block contains the entry. */
+        /** Step 5: checks the inclusion proof of the entry in its block. */
         ENTRY_PATH("entry_path"),
-        /** 6: that the tree of the checkpoint contains the block. */
+        /** Step 6: checks the inclusion proof of the block in the checkpoint's tree. */
         BLOCK_PATH("block_path"),
-        /** Between two checkpoints: that the older tree is the beginning of the newer one. */
+        /** Checks the consistency proof between two checkpoints: the older tree must be a prefix of the newer one. */
         CONSISTENCY("consistency"),
-        /** In a bundle: that its parts and entries are those of one committed transaction, and all of them. */
+        /** Checks that a bundle contains exactly the parts and entries of one committed transaction. */
         TRANSACTION("transaction"),
-        /** If the verifier demands it: that enough witnesses have cosigned the checkpoint. */
+        /** Checks that enough witnesses have cosigned the checkpoint, if the verifier requires cosignatures. */
         WITNESSES("witnesses"),
-        /** If the verifier demands it: that a trusted authority has stamped the checkpoint. */
+        /** Checks that a trusted authority has time-stamped the checkpoint, if the verifier requires a time stamp. */
         STAMP("stamp"),
-        /** In a proof of state: that a confirmed root gives this answer to the caller's question, and no other. */
+        /**
+         * Checks that a state proof has a confirmed table root, and that this root yields exactly the given result for
+         * the caller's query.
+         */
         STATE("state"),
         /**
-         * In the evidence of a moment: that its blocks are those of the caller's time, and its late transactions are in
-         * it.
+         * Checks the proof of a point in time: its blocks must match the requested time, and the cross-shard
+         * transactions that it adds must have committed within the snapshot.
          */
         MOMENT("moment"),
-        /** In the evidence of a write: that it belongs to the caller's request, and has what was sent. */
+        /** Checks that the proof of a write belongs to the caller's request, and contains the data that was sent. */
         WRITE("write");
 
         private final String label;
@@ -50,26 +53,31 @@ public final class ProofException extends Exception {
             this.label = label;
         }
 
-        /** The name of the step in output, which never changes. */
+        /** Returns the step's name as it appears in output. These names are stable across releases. */
         @Override
         public String toString() {
             return label;
         }
     }
 
-    /** @param reason the violated rule, and what was found instead */
+    /**
+     * Creates an exception for a failed check.
+     *
+     * @param step the check that failed
+     * @param reason the violated rule, and what was found instead
+     */
     public ProofException(Step step, String reason) {
         super(step + ": " + reason);
         this.step = step;
         this.reason = reason;
     }
 
-    /** The check that failed. */
+    /** Returns the check that failed. */
     public Step step() {
         return step;
     }
 
-    /** The violated rule, and what was found instead, without the step. */
+    /** Returns the violated rule and what was found instead: the message without the name of the step. */
     public String reason() {
         return reason;
     }

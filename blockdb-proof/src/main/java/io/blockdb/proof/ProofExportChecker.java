@@ -15,20 +15,20 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks a proof export, line by line: a whole ledger in one file, with every entry, header and value, and the
- * checkpoint that commits to all of it (docs/internals/proof-export.md). It needs only the verifier keys. Its memory
- * use grows only with the number of missing values.
+ * Checks a proof export line by line. A proof export is a whole ledger in one file: every header, entry and value, and
+ * the checkpoint that commits to them (docs/internals/proof-export.md). The check needs only the verifier keys. Its
+ * memory use grows only with the number of missing values.
  *
- * <p>The class recomputes every leaf, entries root and block hash, and the root of the tree. If all checks pass, the
- * signers vouch for exactly these entries in this order, with none left out.
+ * <p>The checker recomputes every leaf hash, entries root and block hash, and the root of the ledger tree. If all
+ * checks pass, the signers vouch for exactly these entries in this order, with none left out.
  *
- * <p>Threading: one thread.
+ * <p>Threading: not thread-safe.
  */
 public final class ProofExportChecker {
-    /** Name of the format in the first line. */
+    /** The format name that the first line of a proof export contains. */
     public static final String FORMAT = "blockdb-proof-export";
 
-    /** Version of the format. */
+    /** The version of the proof export format that this class reads. */
     public static final int VERSION = 1;
 
     private static final String KEYS = "_keys";
@@ -45,7 +45,10 @@ public final class ProofExportChecker {
     private static final int PAGE = 4096;
     private static final int SEQUENCES_SHOWN = 10;
 
-    /** The keys of several ledgers, of which the first line chooses one; null if they are of one ledger. */
+    /**
+     * The keys of several ledgers, from which the export's first line selects {@link #trusted}. Null if the caller
+     * supplied the verifier of a single ledger.
+     */
     private final @Nullable Keyring keyring;
 
     private CheckpointVerifier trusted;
@@ -53,7 +56,8 @@ public final class ProofExportChecker {
     private final Set<String> keysOfLedger = new HashSet<>();
 
     /**
-     * The entries whose value is missing, until an entry erases it: a bitmap for each page of sequences that has any.
+     * The sequences of the entries whose value is missing and for which no erasure has been read yet. A sparse bitmap,
+     * keyed by sequence divided by {@link #PAGE}.
      */
     private final NavigableMap<Long, BitSet> withoutValue = new TreeMap<>();
 
@@ -72,41 +76,52 @@ public final class ProofExportChecker {
     private long deletes;
     private @Nullable Checkpoint checkpoint;
 
-    /** @param trusted the signers whose signatures of the checkpoint count */
+    /**
+     * Creates a checker for the export of one ledger.
+     *
+     * @param trusted verifies the signatures of the export's checkpoint
+     */
     public ProofExportChecker(CheckpointVerifier trusted) {
         this.keyring = null;
         this.trusted = trusted;
     }
 
-    /** @param keyring the signers of the export's ledger, and perhaps of the other shards */
+    /**
+     * Creates a checker that selects the keys by the ledger that the export's first line names.
+     *
+     * @param keyring the signers of the export's ledger, and optionally of other shards
+     */
     public ProofExportChecker(Keyring keyring) {
         this.keyring = keyring;
         this.trusted = keyring.first();
     }
 
     /**
-     * What a complete export proves.
+     * What a complete and valid proof export proves.
      *
      * @param checkpoint the verified checkpoint
      * @param blocks number of blocks in the file, which are all blocks that the checkpoint covers
      * @param entries number of entries
      * @param values number of entries whose values are in the file and verified
      * @param deletes number of deletes
-     * @param erased number of entries whose values were erased, as entries of {@code _erasures} show
+     * @param erased number of entries whose values are missing and recorded in {@code _erasures}
      */
     public record Result(Checkpoint checkpoint, long blocks, long entries, long values, long deletes, long erased) {
-        /** Number of entries of {@code _credentials}, whose values are never exported. */
+        /**
+         * Returns the number of entries whose values are never exported: those of {@code _credentials} and
+         * {@code _parts}.
+         */
         public long withheld() {
             return entries - values - deletes - erased;
         }
     }
 
     /**
-     * Checks the next line.
+     * Checks the next line of the export.
      *
-     * @param json the line, without its line feed
-     * @throws ProofException if the line is not valid; the message begins with the line number. Its cause is a
-     *     {@link MalformedException} if the line cannot be read at all
+     * @param json the line in UTF-8, without its line feed
+     * @throws ProofException if the line is not valid; the reason begins with the line number. Its cause is a
+     *     {@link MalformedException} if the line cannot be parsed
      */
     public void line(byte[] json) throws ProofException {
         line++;
@@ -117,39 +132,39 @@ public final class ProofExportChecker {
                 case BLOCK_OR_KEYS -> blockOrKeys(in);
                 case ENTRIES -> entry(in);
                 case CHECKPOINT -> checkpoint(in);
-                case END -> throw refuse(ProofException.Step.FORM, "unexpected line after the checkpoint");
+                case END -> throw rejection(ProofException.Step.FORM, "unexpected line after the checkpoint");
             }
         } catch (MalformedException e) {
-            ProofException unreadable = refuse(ProofException.Step.FORM, e.getMessage());
+            ProofException unreadable = rejection(ProofException.Step.FORM, e.getMessage());
             unreadable.initCause(e);
             throw unreadable;
         }
     }
 
-    /** Number of blocks checked so far, to show progress. */
+    /** Returns the number of blocks checked so far, for progress reports. */
     public long blocks() {
         return tree.size();
     }
 
-    /** Number of blocks according to the first line. */
+    /** Returns the number of blocks that the export's first line announces, or 0 before that line is read. */
     public long blocksStated() {
         return blocksStated;
     }
 
     /**
-     * Ends the check.
+     * Completes the check after the last line, and returns what the export proves.
      *
-     * @throws ProofException if something is missing
+     * @throws ProofException if the export is incomplete
      */
     public Result finish() throws ProofException {
-        Checkpoint held = checkpoint;
-        if (state != State.END || held == null) {
-            throw refuse(ProofException.Step.FORM, "the file ends here, so it is incomplete");
+        Checkpoint verified = checkpoint;
+        if (state != State.END || verified == null) {
+            throw rejection(ProofException.Step.FORM, "the file ends here, so it is incomplete");
         }
-        return new Result(held, tree.size(), entries, values, deletes, erased);
+        return new Result(verified, tree.size(), entries, values, deletes, erased);
     }
 
-    private ProofException refuse(ProofException.Step step, @Nullable String reason) {
+    private ProofException rejection(ProofException.Step step, @Nullable String reason) {
         return new ProofException(step, "line " + line + ": " + reason);
     }
 
@@ -159,7 +174,7 @@ public final class ProofExportChecker {
         if (!found.equals(name)) {
             String problem = "expected field '" + name + "', found '" + found + "'";
             if (first && state != State.BEGIN) {
-                throw refuse(ProofException.Step.FORM, problem); // a line was dropped, added or moved
+                throw rejection(ProofException.Step.FORM, problem); // a line was dropped, added or moved
             }
             throw new MalformedException(problem);
         }
@@ -194,7 +209,7 @@ public final class ProofExportChecker {
             trusted = keyring.of(stated.ledgerId());
         }
         if (!stated.equals(trusted.origin())) {
-            throw refuse(
+            throw rejection(
                     ProofException.Step.CHECKPOINT,
                     "the export belongs to ledger '" + stated + "', the verifier keys to '" + trusted.origin() + "'");
         }
@@ -214,7 +229,7 @@ public final class ProofExportChecker {
         try {
             next = BlockHeader.parse(bytes, 0, bytes.length);
         } catch (MalformedException e) {
-            throw refuse(ProofException.Step.HEADER, e.getMessage());
+            throw rejection(ProofException.Step.HEADER, e.getMessage());
         }
         checkFollows(next);
         header = next;
@@ -243,7 +258,7 @@ public final class ProofExportChecker {
             problem = next.entryCount() + " entries are more than a block can have";
         }
         if (problem != null) {
-            throw refuse(ProofException.Step.HEADER, problem);
+            throw rejection(ProofException.Step.HEADER, problem);
         }
     }
 
@@ -263,17 +278,17 @@ public final class ProofExportChecker {
         try {
             leaf = EntryLeaf.parse(bytes, 0, bytes.length);
         } catch (MalformedException e) {
-            throw refuse(ProofException.Step.ENTRY, e.getMessage());
+            throw rejection(ProofException.Step.ENTRY, e.getMessage());
         }
         boolean last = entriesSeen + 1 == block.entryCount();
         if (last && leaf.joined()) {
-            throw refuse(ProofException.Step.ENTRY, "the last entry of a block is joined to a following entry");
+            throw rejection(ProofException.Step.ENTRY, "the last entry of a block is joined to a following entry");
         }
         if (block.height() == 0 && !leaf.table().isSystem()) {
-            throw refuse(ProofException.Step.ENTRY, "block 0 holds an entry of table '" + leaf.table() + "'");
+            throw rejection(ProofException.Step.ENTRY, "block 0 holds an entry of table '" + leaf.table() + "'");
         }
         checkValue(leaf, value, salt);
-        note(leaf, value);
+        recordSystemEntry(leaf, value);
         if (leafHashes.length < (entriesSeen + 1) * Hash.LENGTH) {
             leafHashes = Arrays.copyOf(leafHashes, Math.max(32 * Hash.LENGTH, 2 * leafHashes.length));
         }
@@ -315,18 +330,18 @@ public final class ProofExportChecker {
             values++;
         }
         if (problem != null) {
-            throw refuse(ProofException.Step.VALUE, problem);
+            throw rejection(ProofException.Step.VALUE, problem);
         }
     }
 
-    /** Records keys and erasures, against which the rest of the file is checked. */
-    private void note(EntryLeaf leaf, byte @Nullable [] value) {
+    /** Records the entry if it is a signing key or an erasure, for the checks at the end of the export. */
+    private void recordSystemEntry(EntryLeaf leaf, byte @Nullable [] value) {
         TableName table = leaf.table();
         if (!table.isSystem() || leaf.kind() != EntryLeaf.KIND_PUT) {
             return;
         }
         if (table.toString().equals(ERASURES) && leaf.key().length == Long.BYTES) {
-            if (explain(ByteBuffer.wrap(leaf.key()).getLong())) {
+            if (markErased(ByteBuffer.wrap(leaf.key()).getLong())) {
                 erased++;
             }
         } else if (table.toString().equals(KEYS) && value != null) {
@@ -334,8 +349,10 @@ public final class ProofExportChecker {
         }
     }
 
-    /** Takes note of an erasure. Returns whether the value was missing. */
-    private boolean explain(long sequence) {
+    /**
+     * Marks the missing value at a sequence as explained by an erasure. Returns false if that value was not missing.
+     */
+    private boolean markErased(long sequence) {
         BitSet page = sequence < 0 ? null : withoutValue.get(sequence / PAGE);
         if (page == null || !page.get((int) (sequence % PAGE))) {
             return false;
@@ -350,7 +367,7 @@ public final class ProofExportChecker {
     private void endBlock(BlockHeader block) throws ProofException {
         Hash root = MerkleTree.root(leafHashes, entriesSeen);
         if (!root.equals(block.entriesRoot())) {
-            throw refuse(
+            throw rejection(
                     ProofException.Step.ENTRY_PATH,
                     "the root over the entries of block " + block.height() + " is " + root + ", its header says "
                             + block.entriesRoot());
@@ -359,7 +376,10 @@ public final class ProofExportChecker {
         state = State.BLOCK_OR_KEYS;
     }
 
-    /** Checks the list of keys. It is meant for human readers, and must match the keys in the ledger. */
+    /**
+     * Checks the line that lists the keys for human readers, which must match the keys in the ledger. Also checks the
+     * total entry count, and that every missing value was erased.
+     */
     private void keys(JsonReader in) throws MalformedException, ProofException {
         field(in, true, "keys");
         List<String> listed = in.strings();
@@ -368,19 +388,19 @@ public final class ProofExportChecker {
         for (String text : listed) {
             VerifierKey key = VerifierKey.parse(text);
             if (!key.origin().equals(origin) || !ids.add(key.keyId())) {
-                throw refuse(
+                throw rejection(
                         ProofException.Step.FORM,
                         "key " + key.keyId() + " belongs to another ledger, or is listed twice");
             }
         }
         if (!ids.equals(keysOfLedger)) {
-            throw refuse(
+            throw rejection(
                     ProofException.Step.FORM,
                     "the listed keys are " + new TreeSet<>(ids) + ", those of the ledger are "
                             + new TreeSet<>(keysOfLedger));
         }
         if (entries != entriesStated) {
-            throw refuse(
+            throw rejection(
                     ProofException.Step.FORM,
                     "the file holds " + entries + " entries, its first line says " + entriesStated);
         }
@@ -389,7 +409,7 @@ public final class ProofExportChecker {
                     .flatMap(page -> page.getValue().stream().mapToObj(bit -> page.getKey() * PAGE + bit))
                     .limit(SEQUENCES_SHOWN + 1)
                     .toList();
-            throw refuse(
+            throw rejection(
                     ProofException.Step.VALUE,
                     "values are missing, but no entry erases them: sequences "
                             + (some.size() > SEQUENCES_SHOWN ? some.subList(0, SEQUENCES_SHOWN) + " and more" : some));
@@ -404,10 +424,10 @@ public final class ProofExportChecker {
         try {
             trusted.verify(parsed);
         } catch (ProofException e) {
-            throw refuse(e.step(), e.reason());
+            throw rejection(e.step(), e.reason());
         }
         if (parsed.treeSize() != tree.size() || !parsed.root().equals(tree.root())) {
-            throw refuse(
+            throw rejection(
                     ProofException.Step.BLOCK_PATH,
                     "according to the checkpoint the root of " + parsed.treeSize() + " blocks is " + parsed.root()
                             + ", but the root of the " + tree.size() + " blocks in the file is " + tree.root());

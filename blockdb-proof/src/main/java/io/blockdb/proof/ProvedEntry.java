@@ -18,13 +18,13 @@ import org.jspecify.annotations.Nullable;
  * @param key the key
  * @param deletion whether the entry deletes the key; otherwise it puts a value
  * @param value the proved value; null for a deletion, or if only the entry is proved and not its value
- * @param author the principal that wrote it; empty if unknown
+ * @param author the principal that wrote the entry; empty if unknown
  * @param expiresAt when the entry expires, in microseconds since the Unix epoch; 0 = never
- * @param sequence number of the entry in the ledger
- * @param height number of its block
+ * @param sequence the entry's sequence number in the ledger
+ * @param height the height of the entry's block
  * @param timestamp time of the block by the writer's clock, in microseconds since the Unix epoch
- * @param joinedToNext whether it was written in one batch with the next entry; false does not mean that it was written
- *     alone
+ * @param joinedToNext whether the entry was written in one batch with the next entry; false does not mean that it was
+ *     written alone
  * @param checkpoint the checkpoint that covers the entry
  */
 public record ProvedEntry(
@@ -39,12 +39,12 @@ public record ProvedEntry(
         long timestamp,
         boolean joinedToNext,
         Checkpoint checkpoint) {
-    /** The {@link #timestamp} as an instant. */
+    /** Returns the block's {@link #timestamp} as an instant. */
     public Instant time() {
         return TimeText.instant(timestamp);
     }
 
-    /** When it expires; empty if it never does. */
+    /** Returns when the entry expires, or empty if it never does. */
     public Optional<Instant> expiry() {
         return TimeText.expiry(expiresAt);
     }

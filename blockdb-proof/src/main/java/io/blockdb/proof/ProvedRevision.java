@@ -7,15 +7,15 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A revision that a proof of state or a receipt shows.
+ * One revision of a key, as proved by a state proof or a receipt.
  *
  * @param key the key
  * @param deletion whether the entry deletes the key; otherwise it puts a value
  * @param value the proved value; null for a deletion, and if the value is withheld or erased
- * @param author the principal that wrote it; empty if unknown
+ * @param author the principal that wrote the entry; empty if unknown
  * @param expiresAt when the entry expires, in microseconds since the Unix epoch; 0 = never
- * @param sequence number of the entry in the ledger
- * @param height number of its block
+ * @param sequence the entry's sequence number in the ledger
+ * @param height the height of the entry's block
  * @param erasureSequence sequence of the entry in {@code _erasures} whose receipt shows that the value was erased; -1
  *     if there is no such receipt
  */
@@ -28,19 +28,19 @@ public record ProvedRevision(
         long sequence,
         long height,
         long erasureSequence) {
-    /** Whether a revision has its value, and why not. */
+    /** Whether a revision's value is present and, if not, why it is missing. */
     public enum State {
-        /** The value is proved. */
+        /** The value is present, and matches the entry's digest. */
         PRESENT,
-        /** The entry deletes the key. */
+        /** The entry deletes the key, so it has no value. */
         DELETED,
         /** A receipt shows that the value was erased. */
         ERASED,
-        /** The value is missing, and nothing shows why. */
+        /** The server omitted the value, and no receipt shows that it was erased. */
         WITHHELD
     }
 
-    /** A revision without the receipt of an erasure. */
+    /** Creates a revision for which no erasure is proved. */
     public ProvedRevision(
             byte[] key,
             boolean deletion,
@@ -52,7 +52,7 @@ public record ProvedRevision(
         this(key, deletion, value, author, expiresAt, sequence, height, -1);
     }
 
-    /** Whether it has its value, and why not. */
+    /** Returns whether the revision's value is present and, if not, why it is missing. */
     public State state() {
         if (deletion) {
             return State.DELETED;
@@ -60,12 +60,17 @@ public record ProvedRevision(
         return value != null ? State.PRESENT : erasureSequence >= 0 ? State.ERASED : State.WITHHELD;
     }
 
-    /** Whether a key with this newest revision exists at a time, in microseconds since the Unix epoch. */
+    /**
+     * Returns whether the key exists at the given time if this is its newest revision, that is, whether the revision is
+     * an unexpired put.
+     *
+     * @param time microseconds since the Unix epoch
+     */
     public boolean existsAt(long time) {
         return !deletion && (expiresAt == 0 || expiresAt > time);
     }
 
-    /** When it expires; empty if it never does. */
+    /** Returns when the revision expires, or empty if it never does. */
     public Optional<Instant> expiry() {
         return TimeText.expiry(expiresAt);
     }

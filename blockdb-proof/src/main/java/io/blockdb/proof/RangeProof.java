@@ -10,17 +10,22 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Proves that a Merkle tree contains adjacent leaves at given indexes (LEDGER.md, section Bundle). An instance can hold
- * any content, because it comes from outside. Values out of range prove nothing.
+ * A Merkle range proof: it shows that a tree contains consecutive leaves at given indexes (LEDGER.md, section Bundle).
+ * The constructor validates nothing, because proofs come from untrusted sources. Values out of range make the proof
+ * fail.
  *
- * @param from index of the first of the leaves
- * @param to index after the last one
+ * @param from index of the first leaf of the range
+ * @param to index after the last leaf of the range
  * @param size number of leaves of the tree
- * @param path roots of the largest subtrees that have none of the leaves, from left to right
+ * @param path roots of the maximal subtrees outside the range, from left to right
  */
 record RangeProof(long from, long to, long size, List<Hash> path) {
 
-    /** @param leafHash gives the hash of each leaf of the tree */
+    /**
+     * Builds the proof for the leaves [{@code from}, {@code to}) in a tree of {@code size} leaves.
+     *
+     * @param leafHash returns the hash of the leaf at an index
+     */
     static RangeProof build(IntFunction<Hash> leafHash, int from, int to, int size) {
         RangeProof proof = new RangeProof(from, to, size, new ArrayList<>());
         proof.collect(leafHash, 0, size);
@@ -44,20 +49,23 @@ record RangeProof(long from, long to, long size, List<Hash> path) {
         if (from < 0 || from >= to || to > size || leaves.size() != to - from) {
             return false;
         }
-        Queue<Hash> others = new ArrayDeque<>(path);
-        return Objects.equals(root, root(leaves, others, 0, size)) && others.isEmpty();
+        Queue<Hash> remainingPath = new ArrayDeque<>(path);
+        return Objects.equals(root, root(leaves, remainingPath, 0, size)) && remainingPath.isEmpty();
     }
 
-    /** Null if the path is too short. */
-    private @Nullable Hash root(List<Hash> leaves, Queue<Hash> others, long begin, long end) {
+    /**
+     * Computes the root of the subtree over the leaves [{@code begin}, {@code end}), consuming hashes of the path for
+     * subtrees outside the range. Returns null if the path is too short.
+     */
+    private @Nullable Hash root(List<Hash> leaves, Queue<Hash> remainingPath, long begin, long end) {
         if (end <= from || begin >= to) {
-            return others.poll();
+            return remainingPath.poll();
         }
         if (end - begin == 1) {
             return leaves.get((int) (begin - from));
         }
-        Hash left = root(leaves, others, begin, split(begin, end));
-        Hash right = root(leaves, others, split(begin, end), end);
+        Hash left = root(leaves, remainingPath, begin, split(begin, end));
+        Hash right = root(leaves, remainingPath, split(begin, end), end);
         return left == null || right == null ? null : MerkleTree.nodeHash(left, right);
     }
 

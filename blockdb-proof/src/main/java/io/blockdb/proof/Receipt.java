@@ -12,8 +12,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Evidence for one entry, with which anybody can check later that the ledger contains it (LEDGER.md, section Receipt).
- * An instance has the right form, but {@link ReceiptVerifier} checks whether it is valid.
+ * An inclusion proof for one entry, with which anybody can check offline that the ledger contains the entry (LEDGER.md,
+ * section Receipt). An instance is only well-formed; use {@link ReceiptVerifier} to check that it is valid.
  *
  * <p>The arrays are not copied and must not be changed.
  *
@@ -21,14 +21,14 @@ import org.jspecify.annotations.Nullable;
  * @param key the key, 1 to 64,000 bytes
  * @param value the value; null if it is withheld or erased, and for a delete
  * @param salt the value's salt, empty if it has none; null if and only if the value is null
- * @param sequence number of the entry in the ledger
- * @param height number of its block
+ * @param sequence the entry's sequence number in the ledger
+ * @param height the height of the entry's block
  * @param entry the entry's leaf data
  * @param entryIndex index of the entry in its block
- * @param entryPath proves that the block contains the entry
- * @param header the block's header in its hashed form
- * @param blockPath proves that the tree of the checkpoint contains the block
- * @param checkpoint the complete signed note
+ * @param entryPath the Merkle path from the entry to the entries root in the block header
+ * @param header the encoded block header, 112 bytes
+ * @param blockPath the Merkle path from the block to the checkpoint's root
+ * @param checkpoint the checkpoint, as a complete signed note
  */
 public record Receipt(
         String table,
@@ -43,12 +43,12 @@ public record Receipt(
         byte[] header,
         List<Hash> blockPath,
         String checkpoint) {
-    /** Version of the JSON form. */
+    /** The version of the receipt's JSON format. */
     public static final int VERSION = 1;
 
     private static final int FIELDS = 13;
 
-    /** Copies the paths. */
+    /** Creates a receipt with immutable copies of the two Merkle paths. */
     // Not a compact constructor, because javac 17 would drop @Nullable from its class file.
     public Receipt(
             String table,
@@ -78,19 +78,19 @@ public record Receipt(
     }
 
     /**
-     * Parses the JSON form, strictly: exactly the fields of LEDGER.md, in any order.
+     * Parses a receipt strictly: the JSON must have exactly the fields of LEDGER.md, in any order.
      *
-     * @param json UTF-8
-     * @throws MalformedException if the JSON has another form
+     * @param json the JSON text in UTF-8
+     * @throws MalformedException if the JSON is not a well-formed receipt
      */
     public static Receipt parse(byte[] json) throws MalformedException {
         return parse(JsonReader.decode(json));
     }
 
     /**
-     * Parses the JSON form, strictly: exactly the fields of LEDGER.md, in any order.
+     * Parses a receipt strictly: the JSON must have exactly the fields of LEDGER.md, in any order.
      *
-     * @throws MalformedException if the JSON has another form
+     * @throws MalformedException if the JSON is not a well-formed receipt
      */
     public static Receipt parse(String json) throws MalformedException {
         JsonReader reader = new JsonReader(json);
@@ -99,7 +99,7 @@ public record Receipt(
         return receipt;
     }
 
-    /** Reads a receipt, which may be a part of a larger text. */
+    /** Reads a receipt object at the reader's position, which may be nested in a larger JSON document. */
     static Receipt read(JsonReader reader) throws MalformedException {
         Fields fields = new Fields();
         Set<String> seen = new HashSet<>();
@@ -121,7 +121,7 @@ public record Receipt(
         return fields.receipt();
     }
 
-    /** The fields as they are read. */
+    /** Collects a receipt's fields during parsing, in any order. */
     private static final class Fields {
         private static final byte[] NONE = {};
 
@@ -187,7 +187,7 @@ public record Receipt(
         }
     }
 
-    /** Decodes the hashes of a field. */
+    /** Decodes a list of base64 hashes. {@code name} is the JSON field's name, for error messages. */
     static List<Hash> hashes(List<String> texts, String name) throws MalformedException {
         List<Hash> hashes = new ArrayList<>(texts.size());
         for (String text : texts) {
@@ -200,7 +200,10 @@ public record Receipt(
         return hashes;
     }
 
-    /** Adds the value to a receipt that withholds it. */
+    /**
+     * Returns a copy of this receipt with the given value and salt, for a receipt that withholds them. Does not check
+     * them against the entry's digest.
+     */
     public Receipt withValue(byte[] given, byte[] givenSalt) {
         return new Receipt(
                 table,
@@ -218,9 +221,9 @@ public record Receipt(
     }
 
     /**
-     * The header of a receipt that is known to be valid.
+     * Parses and returns the block header. Use it only on a receipt that is known to be valid.
      *
-     * @throws IllegalStateException if it is none
+     * @throws IllegalStateException if the header is malformed
      */
     public BlockHeader blockHeader() {
         try {
@@ -230,29 +233,31 @@ public record Receipt(
         }
     }
 
-    /** Removes the value. The receipt then proves the entry, but not the value. */
+    /**
+     * Returns a copy of this receipt without the value and salt. The copy still proves the entry, but not its value.
+     */
     public Receipt withheld() {
         return new Receipt(
                 table, key, null, null, sequence, height, entry, entryIndex, entryPath, header, blockPath, checkpoint);
     }
 
-    /** The JSON form: one object without white space, its fields in the order of LEDGER.md. */
+    /** Returns the receipt as one JSON object without white space, with the fields in the order of LEDGER.md. */
     public String toJson() {
         return JsonWriter.toText(this::write);
     }
 
-    /** Like {@link #toJson}, in UTF-8. */
+    /** Returns the text of {@link #toJson} in UTF-8. */
     public byte[] toJsonBytes() {
         return JsonWriter.toBytes(this::write);
     }
 
-    /** Writes the JSON form in UTF-8, without holding it in memory. The stream stays open. */
+    /** Streams the receipt as JSON in UTF-8, without holding the whole text in memory. Does not close the stream. */
     public void writeJson(OutputStream out) throws IOException {
         JsonWriter.write(out, this::write);
     }
 
     /**
-     * Writes the JSON form as a part of a larger text.
+     * Writes the receipt as an object nested in a larger JSON document.
      *
      * @hidden
      */
@@ -274,7 +279,7 @@ public record Receipt(
         json.raw("}");
     }
 
-    /** Names the entry, without the proof. */
+    /** Returns the entry's sequence, height and table, without the key, the value or the proof. */
     @Override
     public String toString() {
         return "Receipt[sequence " + sequence + ", height " + height + ", table " + table + "]";

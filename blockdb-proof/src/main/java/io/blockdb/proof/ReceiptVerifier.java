@@ -8,28 +8,31 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks receipts with only the verifier keys: the six steps of LEDGER.md, section Receipt, in their order. No I/O, no
- * clock.
+ * Checks a {@link Receipt} offline, by the six steps of LEDGER.md, section Receipt, in their order. It needs only the
+ * public keys, and uses no I/O and no clock.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class ReceiptVerifier {
     private ReceiptVerifier() {}
 
     /**
-     * Checks a receipt.
+     * Checks a receipt, and returns the entry that it proves.
      *
-     * @param signers the signers whose signatures count
-     * @param threshold how many of them must have signed the checkpoint
+     * @param signers the trusted signers
+     * @param threshold how many of the signers must have signed the checkpoint
      * @return the proved entry
-     * @throws ProofException if the receipt is not valid; it names the failed step
+     * @throws ProofException if the receipt is not valid; the exception names the failed step
      * @throws IllegalArgumentException if {@link CheckpointVerifier} does not accept signers and threshold
      */
     public static ProvedEntry verify(Receipt receipt, List<Signer> signers, int threshold) throws ProofException {
         return verify(receipt, new CheckpointVerifier(signers, threshold));
     }
 
-    /** Like {@link #verify(Receipt, List, int)}, for many receipts. */
+    /**
+     * Checks a receipt with a reusable verifier, and returns the entry that it proves. Prefer this to
+     * {@link #verify(Receipt, List, int)} for many receipts, because the verifier caches signature checks.
+     */
     public static ProvedEntry verify(Receipt receipt, CheckpointVerifier trusted) throws ProofException {
         Checkpoint checkpoint;
         try {
@@ -42,11 +45,11 @@ public final class ReceiptVerifier {
     }
 
     /**
-     * Checks everything in a receipt except its checkpoint: steps 2 to 6. The caller has verified the checkpoint, which
-     * many receipts can share.
+     * Checks a receipt against a checkpoint whose signatures the caller has already verified (steps 2 to 6). Many
+     * receipts can share that checkpoint.
      *
      * @param checkpoint the receipt's own checkpoint, parsed
-     * @throws ProofException if the receipt is not valid
+     * @throws ProofException if the receipt is not valid, or has another checkpoint
      */
     public static ProvedEntry verifyUnder(Receipt receipt, Checkpoint checkpoint) throws ProofException {
         if (!receipt.checkpoint().equals(checkpoint.note())) {
@@ -105,7 +108,7 @@ public final class ReceiptVerifier {
             problem = "entry " + receipt.entryIndex() + " of the block has sequence "
                     + (header.firstSequence() + receipt.entryIndex()) + ", the receipt says " + receipt.sequence();
         }
-        refuse(ProofException.Step.HEADER, problem);
+        rejectIfPresent(ProofException.Step.HEADER, problem);
         return header;
     }
 
@@ -130,7 +133,7 @@ public final class ReceiptVerifier {
         } else if (!Arrays.equals(entry.key(), receipt.key())) {
             problem = "its key differs from the receipt's";
         }
-        refuse(ProofException.Step.ENTRY, problem);
+        rejectIfPresent(ProofException.Step.ENTRY, problem);
         return entry;
     }
 
@@ -147,10 +150,10 @@ public final class ReceiptVerifier {
                 problem = "it is not the value that was written: lengths or digest differ";
             }
         }
-        refuse(ProofException.Step.VALUE, problem);
+        rejectIfPresent(ProofException.Step.VALUE, problem);
     }
 
-    private static void refuse(ProofException.Step step, @Nullable String problem) throws ProofException {
+    private static void rejectIfPresent(ProofException.Step step, @Nullable String problem) throws ProofException {
         if (problem != null) {
             throw new ProofException(step, problem);
         }

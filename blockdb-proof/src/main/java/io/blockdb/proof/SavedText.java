@@ -10,23 +10,32 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Undoes what mail, editors and shells do to the text of a proof (docs/internals/proof-files.md). The result goes to
- * the strict parsers, and every hash and signature is checked afterwards. So a wrong guess here cannot prove anything
- * false.
+ * Repairs the text of a proof after mail programs, editors or shells have re-encoded, wrapped or quoted it
+ * (docs/internals/proof-files.md). The result still goes through the strict parsers, and every hash and signature is
+ * checked afterwards, so a wrong repair cannot make a false proof valid.
  *
  * <p>{@code tools/verify_receipt.py} and the server's {@code saved.js} follow the same rules.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class SavedText {
-    /** What a code page or a typist leaves of the em dash that begins a signature line. The dash is not signed. */
+    /**
+     * Matches the em dash that begins a signature line, also after a code page conversion or retyping has mangled it.
+     * The dash is not signed.
+     */
     private static final String DASH = "(?:(?:[-?]|[^ -~\\n]){1,9} |[^ -~\\n]{1,9})";
 
-    /** The name in the line of a ledger, of a time stamp or of a witness. What follows it shows where it ends. */
+    /**
+     * Matches the key name in the signature line of a ledger, a time stamp or a witness. The following space may be
+     * lost, so a lookahead for the base64 signature finds the name's end.
+     */
     private static final String NAME = "([!-~]{1,999}?/[0-9a-f]{32}(?=\\h*[A-Za-z0-9+/]{91}=)|rfc3161(?=\\h*AAAAA)"
             + "|[!-\\[\\]-~]{1,200}?(?=\\h*[A-Za-z0-9+/]{102}==))";
 
-    /** The start of a harmed signature line, in a note or in a JSON string. Wrapping may have taken its spaces. */
+    /**
+     * Matches the start of a mangled signature line, in a note or in a JSON string. Line wrapping may have removed its
+     * spaces.
+     */
     private static final Pattern SIGNATURE =
             Pattern.compile("(\\n|(?<!\\\\)\\\\n)(?!\u2014 [!-~]+ [!-~])" + DASH + " *" + NAME + "\\h*");
 
@@ -35,15 +44,21 @@ public final class SavedText {
     private static final Pattern WRAPPED_TABLE = Pattern.compile("\"table\" *: *\"[^\"\\r\\n]{0,999}[\\r\\n]");
     private static final Pattern ENTRY = Pattern.compile("\"entry\" *: *\"([^\"]++)\"");
 
-    /** The name of a ledger may have commas. */
+    /**
+     * Matches the separator between verifier keys. A comma separates only at the end of a key or after white space,
+     * because a ledger's name may contain commas.
+     */
     private static final Pattern KEY_SEPARATOR = Pattern.compile("(?<=\\+[A-Za-z0-9+/]{44}),|[\\s\\h\uFEFF]+,?");
 
-    /** Lines of a checkpoint before its signatures: origin, size and root. */
+    /** The number of lines in a checkpoint's text without extensions: origin, size and root. */
     private static final int TEXT_LINES = 3;
 
     private SavedText() {}
 
-    /** The encoding of a file that begins with these bytes. A proof begins with ASCII, so UTF-16 needs no mark. */
+    /**
+     * Detects UTF-8 or UTF-16 from the first bytes of a file. A proof begins with an ASCII character, so UTF-16 is
+     * recognised even without a byte-order mark.
+     */
     public static Charset charset(byte[] start) {
         if (start.length < 2) {
             return UTF_8;
@@ -54,12 +69,18 @@ public final class SavedText {
         return start[1] == 0 || start[0] == (byte) 0xff ? UTF_16LE : UTF_8;
     }
 
-    /** The text of a file. Bytes of a code page become U+FFFD. */
+    /**
+     * Decodes a file in the encoding that {@link #charset} detects. Undecodable bytes, such as those of a legacy code
+     * page, become U+FFFD.
+     */
     public static String decode(byte[] file) {
         return new String(file, charset(file));
     }
 
-    /** The lines without the spaces and the quote marks of a mail around them. Empty lines are left out. */
+    /**
+     * Splits a text into its non-empty lines, without a byte-order mark, surrounding spaces or the {@code >} marks of a
+     * quoted mail.
+     */
     private static List<String> lines(String text) {
         List<String> lines = text.replaceFirst("^\uFEFF+", "")
                 .lines()
@@ -72,14 +93,14 @@ public final class SavedText {
                 .toList();
     }
 
-    private static String withSignatureLines(String text) {
+    private static String repairSignatureLines(String text) {
         return SIGNATURE.matcher(text).replaceAll("$1\u2014 $2 ");
     }
 
     /**
-     * Parses a checkpoint as it was saved.
+     * Parses a saved checkpoint, and repairs its text if it does not parse as it is.
      *
-     * @throws MalformedException if the text is no checkpoint even so
+     * @throws MalformedException if the text is not a checkpoint even after the repair
      */
     public static Checkpoint checkpoint(String text) throws MalformedException {
         try {
@@ -99,18 +120,21 @@ public final class SavedText {
             }
             note.append(lines.get(i)).append(signatures ? "" : "\n");
         }
-        return withSignatureLines(note + "\n");
+        return repairSignatureLines(note + "\n");
     }
 
-    /** The JSON of a receipt, a bundle or a consistency proof as it was before it was saved, in UTF-8. */
+    /** Repairs the saved JSON of a receipt, a bundle or a consistency proof, and returns it in UTF-8. */
     public static byte[] json(String text) {
         String joined = String.join("", lines(text));
-        String json = withSignatureLines(joined);
-        boolean harmed = !json.equals(joined) || WRAPPED_TABLE.matcher(text).find();
-        return (harmed ? withTableOfEntry(json) : json).getBytes(UTF_8);
+        String json = repairSignatureLines(joined);
+        boolean mangled = !json.equals(joined) || WRAPPED_TABLE.matcher(text).find();
+        return (mangled ? withTableOfEntry(json) : json).getBytes(UTF_8);
     }
 
-    /** The name of the table is the only other text that code pages and wrapping harm. The entry has it in base64. */
+    /**
+     * Restores a mangled table name from the entry's leaf data, which is in base64 and so survives. Apart from
+     * signature lines, the table name is the only text that code pages and line wrapping can alter.
+     */
     private static String withTableOfEntry(String json) {
         Matcher table = TABLE.matcher(json);
         Matcher entry = ENTRY.matcher(json);
@@ -121,20 +145,26 @@ public final class SavedText {
             String name = Bundle.leaf(CanonicalBase64.decode(entry.group(1), "entry"))
                     .table()
                     .toString();
-            return unharmed(name).equals(unharmed(table.group(1)))
+            return stableCharacters(name).equals(stableCharacters(table.group(1)))
                     ? json.substring(0, table.start(1)) + name + json.substring(table.end(1))
                     : json;
         } catch (MalformedException e) {
-            return json; // the verifier reports it
+            return json; // the verifier reports the malformed entry
         }
     }
 
-    /** The characters that survive every code page and every wrapping. */
-    private static String unharmed(String name) {
+    /**
+     * Keeps only the characters that survive every code page and line wrapping: printable ASCII except space and
+     * {@code ?}.
+     */
+    private static String stableCharacters(String name) {
         return name.replaceAll("[^!-~]|\\?", "");
     }
 
-    /** The verifier keys in a text, unparsed. White space separates them, or a comma after a key. */
+    /**
+     * Splits a text into verifier keys, without parsing them. Keys are separated by white space, or by a comma after a
+     * key.
+     */
     public static List<String> keys(String text) {
         return KEY_SEPARATOR
                 .splitAsStream(String.join(" ", lines(text)))

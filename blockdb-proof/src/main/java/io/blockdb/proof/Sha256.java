@@ -7,10 +7,10 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 
 /**
- * SHA-256 without an allocation per hash. Uses the JDK's implementation, which uses the processor's SHA instructions if
- * there are any.
+ * Computes SHA-256 without allocating a digest for each hash. It uses the JDK's implementation, and thereby the
+ * processor's SHA instructions if there are any.
  *
- * <p>Threading: every thread has its own digest, which is reset after each use.
+ * <p>Threading: thread-safe. Every thread has its own digest, which is reset after each use.
  *
  * @hidden
  */
@@ -21,8 +21,8 @@ public final class Sha256 {
     private Sha256() {}
 
     /**
-     * Returns the calling thread's digest, reset. The caller must finish it before it calls another method of this
-     * class.
+     * Returns the calling thread's shared digest, which is in its initial state. The caller must finish the hash before
+     * any other code on this thread uses the digest.
      */
     static MessageDigest digest() {
         return DIGEST.get();
@@ -37,12 +37,12 @@ public final class Sha256 {
         }
     }
 
-    /** Finishes a digest and resets it. */
+    /** Finishes a digest, resets it, and returns the hash. */
     static Hash finish(MessageDigest digest) {
         return Hash.of(digest.digest());
     }
 
-    /** A new digest, which belongs to the caller. */
+    /** Creates a new SHA-256 digest that is not shared with other callers. */
     public static MessageDigest create() {
         try {
             return MessageDigest.getInstance("SHA-256");

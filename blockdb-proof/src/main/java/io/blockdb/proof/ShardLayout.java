@@ -10,25 +10,30 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * The ledgers over which a cluster spreads its keys. It is the value of the one entry of {@code _shards}, which each of
- * these ledgers has (LEDGER.md, section Shards).
+ * The ledgers over which a sharded cluster partitions its keys. Each of these ledgers stores the layout as the only
+ * entry of its table {@code _shards} (LEDGER.md, section Shards).
  *
- * @param replicas how many members hold each shard
- * @param firstKeys for each shard, the key in block 0 of its ledger
+ * @param replicas the replication factor: how many members hold each shard
+ * @param firstKeys for each shard, the verifier key in block 0 of its ledger
  */
 public record ShardLayout(int replicas, List<VerifierKey> firstKeys) {
-    /** The most shards of a cluster. */
+    /** The maximum number of shards in a cluster. */
     public static final int SHARDS_MAX = 64;
 
-    /** The table of the entry. */
+    /** The system table that stores the layout. */
     public static final TableName TABLE = TableName.of("_shards");
 
-    /** The key of the entry. */
+    /** The key under which {@link #TABLE} stores the layout. */
     public static final String KEY = "layout";
 
     private static final int SLOTS = 1024;
 
-    /** @throws IllegalArgumentException unless there are 2 to {@link #SHARDS_MAX} different ledgers */
+    /**
+     * Creates a layout with an immutable copy of the keys.
+     *
+     * @throws IllegalArgumentException unless there is at least one replica, and the keys belong to 2 to
+     *     {@link #SHARDS_MAX} ledgers, one key each
+     */
     public ShardLayout {
         firstKeys = List.copyOf(firstKeys);
         long ledgers = firstKeys.stream()
@@ -42,7 +47,7 @@ public record ShardLayout(int replicas, List<VerifierKey> firstKeys) {
         }
     }
 
-    /** Parses the value of the entry. */
+    /** Parses a layout from the value of its entry in {@code _shards}. */
     public static ShardLayout parse(byte[] value) throws MalformedException {
         String[] lines = new String(value, UTF_8).split("\n", -1);
         List<VerifierKey> keys = new ArrayList<>();
@@ -56,7 +61,7 @@ public record ShardLayout(int replicas, List<VerifierKey> firstKeys) {
         }
     }
 
-    /** The layout that a receipt shows. This does not check the receipt. */
+    /** Parses the layout from a receipt of the entry in {@code _shards}. Does not verify the receipt. */
     public static ShardLayout of(Receipt receipt) throws MalformedException {
         byte[] value = receipt.value();
         if (value == null
@@ -67,7 +72,7 @@ public record ShardLayout(int replicas, List<VerifierKey> firstKeys) {
         return parse(value);
     }
 
-    /** The value of the entry. */
+    /** Encodes the layout as the value of its entry in {@code _shards}. */
     public byte[] encode() {
         return firstKeys.stream()
                 .map(VerifierKey::toString)
@@ -75,22 +80,22 @@ public record ShardLayout(int replicas, List<VerifierKey> firstKeys) {
                 .getBytes(UTF_8);
     }
 
-    /** The number of shards. */
+    /** Returns the number of shards. */
     public int count() {
         return firstKeys.size();
     }
 
-    /** The ledgers, in the order of the shards. */
+    /** Returns the ids of the ledgers, in shard order. */
     public List<LedgerId> ledgers() {
         return firstKeys.stream().map(key -> key.origin().ledgerId()).toList();
     }
 
-    /** The ledger of a shard. */
+    /** Returns the id of a shard's ledger. Shards are numbered from 0. */
     public LedgerId ledger(int shard) {
         return firstKeys.get(shard).origin().ledgerId();
     }
 
-    /** The shard of a ledger, or -1 if the ledger is none of these. */
+    /** Returns the shard number of a ledger, or -1 if the ledger is not in this layout. */
     public int shardOf(LedgerId ledger) {
         int shard = count() - 1;
         while (shard >= 0 && !ledger(shard).equals(ledger)) {
@@ -99,12 +104,15 @@ public record ShardLayout(int replicas, List<VerifierKey> firstKeys) {
         return shard;
     }
 
-    /** The shard that holds a key of a client's table. */
+    /** Returns the number of the shard that holds a key of a client table. */
     public int shardOf(TableName table, byte[] key) {
         return shardOf(table, key, count());
     }
 
-    /** The shard that holds a key in any cluster with so many shards. */
+    /**
+     * Returns the number of the shard that holds a key in a cluster with the given number of shards. The table and key
+     * are hashed to one of 1,024 slots, and the shard is the slot modulo {@code shards}.
+     */
     public static int shardOf(TableName table, byte[] key, int shards) {
         byte[] hash = Sha256.digest().digest(table.indexKey(key));
         int slot = (((hash[0] & 0xff) << 8) | (hash[1] & 0xff)) % SLOTS;

@@ -14,14 +14,14 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The checkpoint of any log (C2SP signed-note and tlog-checkpoint). A {@link Checkpoint} is one whose origin names a
- * ledger. An instance has the right form, and says nothing about its signatures. Immutable.
+ * The signed checkpoint of any transparency log (C2SP signed-note and tlog-checkpoint). A {@link Checkpoint} is such a
+ * note whose origin names a BlockDB ledger. An instance is well-formed, but its signatures are not verified. Immutable.
  *
  * @hidden
  */
 @Internal
 public final class SignedNote {
-    /** A line of a signature begins with an em dash, U+2014, and a space. */
+    /** The prefix of a signature line: an em dash, U+2014, and a space. */
     static final String DASH = "\u2014 ";
 
     static final int KEY_ID_LENGTH = 4;
@@ -36,10 +36,11 @@ public final class SignedNote {
     private final List<Line> signatures;
 
     /**
-     * A signature line. {@link #toString} is its form in a note, with the line feed.
+     * A signature line of a note. {@link #toString} returns the line as it appears in the note, including the line
+     * feed.
      *
-     * @param name key name
-     * @param keyId 8 lower-case hex digits
+     * @param name the key name
+     * @param keyId the key_id, as 8 lower-case hex digits
      * @param signature the bytes after the key_id; not copied
      */
     public record Line(String name, String keyId, byte[] signature) {
@@ -63,9 +64,9 @@ public final class SignedNote {
     }
 
     /**
-     * The text of bytes.
+     * Decodes the bytes of a note as strict UTF-8.
      *
-     * @throws MalformedException if they are not UTF-8
+     * @throws MalformedException if the bytes are not valid UTF-8
      */
     public static String decode(byte[] note) throws MalformedException {
         String text = Utf8.decode(note);
@@ -76,9 +77,9 @@ public final class SignedNote {
     }
 
     /**
-     * Parses a note.
+     * Parses a note without verifying its signatures.
      *
-     * @throws MalformedException if any rule of its form is violated
+     * @throws MalformedException if the note is not well-formed
      */
     public static SignedNote parse(String note) throws MalformedException {
         checkCharacters(note);
@@ -91,7 +92,7 @@ public final class SignedNote {
             throw new MalformedException("checkpoint has an empty line within its text");
         }
         String[] lines = text.split("\n", -1);
-        // The text ends with a line feed, so the last piece is empty.
+        // Three lines split into four elements, because the text ends with a line feed.
         if (lines.length < 4) {
             throw new MalformedException("checkpoint's text has " + (lines.length - 1)
                     + " lines, at least 3 are needed: origin, tree size, root");
@@ -133,16 +134,19 @@ public final class SignedNote {
     }
 
     /**
-     * Parses signature lines.
+     * Parses the signature lines of a note, which follow its blank line.
      *
-     * @throws MalformedException unless there are 1 to 64, each with its line feed
+     * @throws MalformedException unless there are 1 to 64 well-formed lines, each ending in a line feed
      */
-    public static List<Line> signatures(String lower) throws MalformedException {
-        if (!lower.endsWith("\n")) {
+    public static List<Line> signatures(String signatureLines) throws MalformedException {
+        if (!signatureLines.endsWith("\n")) {
             throw new MalformedException(
-                    lower.isEmpty() ? "checkpoint has no signature" : "checkpoint does not end with a line feed");
+                    signatureLines.isEmpty()
+                            ? "checkpoint has no signature"
+                            : "checkpoint does not end with a line feed");
         }
-        String[] lines = lower.substring(0, lower.length() - 1).split("\n", -1);
+        String[] lines =
+                signatureLines.substring(0, signatureLines.length() - 1).split("\n", -1);
         if (lines.length > Checkpoint.SIGNATURES_MAX) {
             throw new MalformedException("checkpoint has " + lines.length + " signature lines, at most 64 are allowed");
         }
@@ -166,21 +170,21 @@ public final class SignedNote {
         return new Line(name, HexFormat.of().formatHex(bytes, 0, KEY_ID_LENGTH), signature);
     }
 
-    /** The SHA-256 of an origin in hex, by which an auditor names a log to a witness. */
+    /** Returns the SHA-256 of an origin in hex, which identifies the log when an auditor queries a witness. */
     public static String hashOf(String origin) {
         return HexFormat.of().formatHex(Sha256.digest().digest(origin.getBytes(StandardCharsets.UTF_8)));
     }
 
-    /** Whether a key may have this name. */
+    /** Returns whether a string is a valid key name: not empty, and without {@code +}, spaces or control characters. */
     public static boolean isKeyName(String name) {
         return !name.isEmpty()
                 && name.chars().noneMatch(c -> c == '+' || Character.isISOControl(c) || Character.isSpaceChar(c));
     }
 
     /**
-     * This note with further lines. They replace the lines of the same keys.
+     * Returns this note with additional signature lines, which replace any existing lines of the same keys.
      *
-     * @throws IllegalArgumentException if there would be more than 64
+     * @throws IllegalArgumentException if there would be more than 64 lines
      */
     public SignedNote with(List<Line> more) {
         Predicate<Line> stays = line ->
@@ -190,9 +194,9 @@ public final class SignedNote {
     }
 
     /**
-     * The same text with other lines.
+     * Returns a note with the same text and only the given signature lines.
      *
-     * @throws IllegalArgumentException unless there are 1 to 64
+     * @throws IllegalArgumentException unless there are 1 to 64 lines
      */
     public SignedNote signedBy(List<Line> lines) {
         try {
@@ -202,32 +206,32 @@ public final class SignedNote {
         }
     }
 
-    /** What is signed: all before the blank line. */
+    /** Returns the signed text: everything before the blank line, including the final line feed. */
     public String text() {
         return text;
     }
 
-    /** The name of the log. */
+    /** Returns the note's first line, which names the log. */
     public String origin() {
         return origin;
     }
 
-    /** Number of leaves. */
+    /** Returns the number of leaves in the log's Merkle tree. */
     public long treeSize() {
         return treeSize;
     }
 
-    /** Root of the tree with {@link #treeSize} leaves. */
+    /** Returns the Merkle root of the log's first {@link #treeSize} leaves. */
     public Hash root() {
         return root;
     }
 
-    /** The signature lines, in order. */
+    /** Returns the signature lines, in the order of the note. */
     public List<Line> signatures() {
         return signatures;
     }
 
-    /** The complete note. */
+    /** Returns the complete note: the text, a blank line and the signature lines. */
     @Override
     public String toString() {
         return note;

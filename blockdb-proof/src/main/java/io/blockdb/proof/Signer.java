@@ -3,18 +3,19 @@ package io.blockdb.proof;
 import java.util.List;
 
 /**
- * A party whose signature on a checkpoint counts once: a server, or a node of a cluster, with its active key and its
- * retired keys (LEDGER.md, section Ledger tree and checkpoint).
+ * A server or cluster member that signs checkpoints, represented by its active key and its retired keys. A signer
+ * counts once towards the signature threshold, however many of its keys have signed (LEDGER.md, section Ledger tree and
+ * checkpoint).
  *
- * @param keys the verifier keys, one or more
+ * @param keys the signer's verifier keys, at least one
  */
 public record Signer(List<VerifierKey> keys) {
-    /** Copies the list. */
+    /** Creates a signer with an immutable copy of the list. */
     public Signer {
         keys = List.copyOf(keys);
     }
 
-    /** A signer with these keys. */
+    /** Creates a signer that owns the given keys. */
     public static Signer of(VerifierKey... keys) {
         return new Signer(List.of(keys));
     }

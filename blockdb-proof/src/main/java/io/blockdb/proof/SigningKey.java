@@ -10,23 +10,29 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A private key of a ledger: Ed25519, 32 bytes, from which the public key is derived (RFC 8032, 5.1.5). It is stored as
- * a separate PEM file (RFC 8410, PKCS #8), which other programs can also read.
+ * An Ed25519 private key that signs a ledger's checkpoints: a 32-byte seed, from which the public key is derived (RFC
+ * 8032, 5.1.5). It is stored as a separate PEM file (RFC 8410, PKCS #8), which other programs can also read.
  *
- * <p>Immutable. No message and no {@link #toString} shows any of the private bytes.
+ * <p>Immutable. Neither exception messages nor {@link #toString} reveal any private bytes.
  */
 public final class SigningKey implements KeyHolder {
     /** Length in bytes of the seed that is the private key. */
     public static final int SEED_LENGTH = Ed25519.KEY_LENGTH;
 
-    /** DER of PrivateKeyInfo up to the seed: version 0, algorithm 1.3.101.112, an octet string in an octet string. */
+    /**
+     * The DER encoding of a PKCS #8 PrivateKeyInfo up to the seed: version 0, the Ed25519 OID 1.3.101.112, and the
+     * headers of two nested octet strings.
+     */
     private static final byte[] PKCS8_HEAD = HexFormat.of().parseHex("302e020100300506032b657004220420");
 
     private static final String PEM_BEGIN = "-----BEGIN PRIVATE KEY-----";
     private static final String PEM_END = "-----END PRIVATE KEY-----";
 
-    /** Loading an {@link Accelerator} takes about as long as this many signatures of the JDK. */
-    private static final int SLOW_SIGNATURES = 200;
+    /**
+     * The number of signatures that the JDK makes before an {@link Accelerator} is loaded. Loading one takes about as
+     * long as these signatures.
+     */
+    private static final int SIGNATURES_BEFORE_ACCELERATOR = 200;
 
     private static final AtomicLong SIGNATURES = new AtomicLong();
 
@@ -34,21 +40,21 @@ public final class SigningKey implements KeyHolder {
     private final byte[] publicKey;
 
     /**
-     * An Ed25519 that signs faster than that of the JDK. The server offers one as a service. It checks only the
-     * signatures that it has just made.
+     * An Ed25519 implementation that signs faster than the JDK's. The server provides one through
+     * {@link ServiceLoader}. It verifies only signatures that this process has just made, never untrusted ones.
      *
      * @hidden
      */
     @Internal
     public interface Accelerator {
-        /** Returns the signature of RFC 8032, 5.1.6. */
+        /** Signs a message with the private key {@code seed}, and returns the 64-byte signature (RFC 8032, 5.1.6). */
         byte[] sign(byte[] seed, byte[] publicKey, byte[] message);
 
-        /** Whether a signature is valid. */
+        /** Returns whether the signature of a message is valid for the public key. */
         boolean verifies(byte[] publicKey, byte[] message, byte[] signature);
     }
 
-    /** Looks for the service when it is first used. */
+    /** A lazy holder for the {@link Accelerator} service, which is null if none is installed. */
     private static final class Offered {
         static final @Nullable Accelerator ACCELERATOR = ServiceLoader.load(
                         Accelerator.class, SigningKey.class.getClassLoader())
@@ -74,8 +80,8 @@ public final class SigningKey implements KeyHolder {
     }
 
     /**
-     * Parses the output of {@link #toPem}, and what other programs write for the same key. Line breaks may be in other
-     * places or be CR LF, and white space may surround the text.
+     * Parses the output of {@link #toPem}, or the PEM that other programs write for the same key. Line breaks may be
+     * anywhere and may be CR LF, and white space may surround the text.
      *
      * @throws MalformedException if the text is not the PEM form of a private key, or the key is not a plain Ed25519
      *     key
@@ -90,7 +96,7 @@ public final class SigningKey implements KeyHolder {
             String body = text.substring(PEM_BEGIN.length(), text.length() - PEM_END.length());
             der = Base64.getDecoder().decode(body.replaceAll("[ \t\r\n]", ""));
         } catch (IllegalArgumentException e) {
-            // The decoder's message may quote a character of the key, so it is dropped.
+            // The decoder's exception may quote a character of the private key, so it is not kept as the cause.
             throw new MalformedException("private key is not base64");
         }
         boolean plainEd25519 = der.length == PKCS8_HEAD.length + SEED_LENGTH
@@ -102,14 +108,14 @@ public final class SigningKey implements KeyHolder {
         return new SigningKey(Arrays.copyOfRange(der, PKCS8_HEAD.length, der.length));
     }
 
-    /** The key as PEM text of three lines, each followed by a line feed. */
+    /** Returns the private key as unencrypted PEM text of three lines, each followed by a line feed. */
     public String toPem() {
         byte[] der = Arrays.copyOf(PKCS8_HEAD, PKCS8_HEAD.length + SEED_LENGTH);
         System.arraycopy(seed, 0, der, PKCS8_HEAD.length, SEED_LENGTH);
         return PEM_BEGIN + "\n" + Base64.getEncoder().encodeToString(der) + "\n" + PEM_END + "\n";
     }
 
-    /** The public key, as a verifier key of the ledger {@code origin}. */
+    /** Returns the public key, as a verifier key of the ledger {@code origin}. */
     public VerifierKey verifierKey(Origin origin) {
         return VerifierKey.of(origin, publicKey);
     }
@@ -127,7 +133,7 @@ public final class SigningKey implements KeyHolder {
         return sign(message);
     }
 
-    /** Signs a message; returns 64 bytes (RFC 8032, 5.1.6). */
+    /** Signs a message, and returns the 64-byte signature (RFC 8032, 5.1.6). */
     byte[] sign(byte[] message) {
         SIGNATURES.incrementAndGet();
         Accelerator fast = accelerator();
@@ -135,10 +141,10 @@ public final class SigningKey implements KeyHolder {
     }
 
     private static @Nullable Accelerator accelerator() {
-        return SIGNATURES.get() > SLOW_SIGNATURES ? Offered.ACCELERATOR : null;
+        return SIGNATURES.get() > SIGNATURES_BEFORE_ACCELERATOR ? Offered.ACCELERATOR : null;
     }
 
-    /** Whether a signature of this key is valid. A bit may have flipped while it was made. */
+    /** Returns whether a signature that this key has just made is valid. This detects a bit flip during signing. */
     boolean verifies(byte[] message, byte[] signature) {
         Accelerator fast = accelerator();
         return fast == null

@@ -4,18 +4,18 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The extension line of a checkpoint in a proof of state. With it a signer says: "I computed this root myself, and the
- * table has no further entry in this many blocks."
+ * The extension line of the checkpoint in a state proof, which confirms a table's root. By signing it, a signer states:
+ * "I computed this root myself, and the table has no further entry within this many blocks."
  *
- * @param sequence of the root's entry in {@code _state}
- * @param blocks the root is the table's state after this many blocks
+ * @param sequence the sequence of the root's entry in {@code _state}
+ * @param blocks a block count: the root is still the table's state after this many blocks
  */
 public record StateConfirmation(long sequence, long blocks) {
     private static final Pattern NOTE =
             Pattern.compile("(?:[^\\n]++\\n){3}state " + StateRoot.NUMBER + " " + StateRoot.NUMBER + "\\n\\n");
 
     /**
-     * The confirmation in a checkpoint. This does not check the signatures.
+     * Parses the confirmation from a checkpoint's extension line. Does not verify the signatures.
      *
      * @throws MalformedException unless the checkpoint has this extension line and no other
      */
@@ -28,7 +28,7 @@ public record StateConfirmation(long sequence, long blocks) {
         return new StateConfirmation(Long.parseLong(note.group(1)), Long.parseLong(note.group(2)));
     }
 
-    /** The line, without its line feed. */
+    /** Returns the extension line, {@code state SEQUENCE BLOCKS}, without a line feed. */
     public String line() {
         return "state " + sequence + " " + blocks;
     }

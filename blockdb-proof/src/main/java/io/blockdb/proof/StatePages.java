@@ -10,31 +10,40 @@ import java.util.Map;
 import java.util.function.Function;
 
 /**
- * Checks that proofs of state form a whole answer: every page, and for a list every shard. The pages of each ledger
- * come in their order. Only the last page of each ledger is kept.
+ * Checks that a series of state proofs forms a complete query result: every page is present, and for a prefix or range,
+ * every shard. Add the pages of each ledger in order, and then call {@link #finish}. Only the latest page of each
+ * ledger is kept in memory.
  *
- * <p>Threading: one thread.
+ * <p>Threading: not thread-safe.
  */
 public final class StatePages {
     private final Function<LedgerId, StateQuestion> questions;
     private final Keyring keys;
     private final Map<LedgerId, ProvedState> lastPages = new HashMap<>();
 
-    /** @param keys must all belong to one database */
+    /**
+     * Creates a checker that applies the same query to every ledger.
+     *
+     * @param keys the trusted keys, which must all belong to one database
+     */
     public StatePages(StateQuestion question, Keyring keys) {
         this(ledger -> question, keys);
     }
 
-    /** @param questions the first question for each ledger; they differ only in their numbers of blocks */
+    /**
+     * Creates a checker with a separate query for each ledger, as a cross-shard snapshot needs.
+     *
+     * @param questions returns the query for a ledger's first page; the queries may differ only in their block counts
+     */
     public StatePages(Function<LedgerId, StateQuestion> questions, Keyring keys) {
         this.questions = questions;
         this.keys = keys;
     }
 
     /**
-     * Checks the next page of a ledger.
+     * Checks the next page of the ledger that the proof names, and returns the page's revisions.
      *
-     * @throws ProofException if the proof is not valid, or is not that page
+     * @throws ProofException if the proof is not valid, or is not that ledger's next page
      */
     public ProvedState add(StateProof proof) throws ProofException {
         LedgerId ledger = keys.of(proof.receipt()).origin().ledgerId();
@@ -58,9 +67,10 @@ public final class StatePages {
     }
 
     /**
-     * Checks that nothing is missing. Only then are the pages a complete answer.
+     * Checks that no page or shard is missing. The result of the query is proved complete only once this method
+     * returns.
      *
-     * @return the last page of each ledger, in the order of the shards
+     * @return the last page of each ledger, in shard order
      * @throws ProofException if a page or a shard is missing
      */
     public List<ProvedState> finish() throws ProofException {

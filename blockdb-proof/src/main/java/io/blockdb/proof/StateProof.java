@@ -11,31 +11,33 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Evidence that one page of an answer is complete and current (LEDGER.md, section State proofs). An instance has the
- * right form, but {@link StateVerifier} checks whether it is valid.
+ * A proof that one page of a query result is complete, and has the newest revisions as of a confirmed block count
+ * (LEDGER.md, section State proofs). An instance is only well-formed; use {@link StateVerifier} to check that it is
+ * valid.
  *
  * <p>The arrays are not copied and must not be changed.
  *
- * @param receipt of the table's root in {@code _state}; its checkpoint has the confirmation
- * @param next where the next page begins; null on the last page
- * @param runs the transcript of the search in each run, newest first
+ * @param receipt the receipt of the table's root in {@code _state}; its checkpoint has the {@link StateConfirmation}
+ * @param next the cursor at which the next page begins; null on the last page
+ * @param runs for each run (a Merkle search tree over consecutive entries of the table), the transcript of the search
+ *     in it; newest run first
  * @param entries the entries that the search finds, by ascending position
  */
 public record StateProof(Receipt receipt, byte @Nullable [] next, List<byte[]> runs, List<Entry> entries) {
 
-    /** Version of the JSON form. */
+    /** The version of the state proof's JSON format. */
     public static final int VERSION = 1;
 
     /**
-     * An entry of the answer.
+     * One entry of the query result, with its value.
      *
-     * @param leaf its leaf data
-     * @param value null if it is withheld or erased, and for a delete
-     * @param salt empty if the value has none; null if and only if the value is null
+     * @param leaf the entry's leaf data
+     * @param value the value; null if it is withheld or erased, and for a delete
+     * @param salt the value's salt, empty if it has none; null if and only if the value is null
      */
     public record Entry(byte[] leaf, byte @Nullable [] value, byte @Nullable [] salt) {}
 
-    /** Copies the lists. */
+    /** Creates a state proof with immutable copies of the lists. */
     public StateProof(Receipt receipt, byte @Nullable [] next, List<byte[]> runs, List<Entry> entries) {
         this.receipt = receipt;
         this.next = next;
@@ -43,7 +45,10 @@ public record StateProof(Receipt receipt, byte @Nullable [] next, List<byte[]> r
         this.entries = List.copyOf(entries);
     }
 
-    /** Whether JSON begins as a proof of state does. No receipt or bundle begins so. */
+    /**
+     * Returns whether the JSON begins with the field {@code state}, which distinguishes a state proof from a receipt or
+     * bundle. The rest of the JSON is not checked.
+     */
     public static boolean isStateProof(byte[] json) {
         try {
             new JsonReader(new String(json, UTF_8)).field('{', "state");
@@ -54,10 +59,10 @@ public record StateProof(Receipt receipt, byte @Nullable [] next, List<byte[]> r
     }
 
     /**
-     * Parses the JSON form, strictly: exactly the fields of LEDGER.md, in their order.
+     * Parses a state proof strictly: the JSON must have exactly the fields of LEDGER.md, in that order.
      *
-     * @param json UTF-8
-     * @throws MalformedException if the JSON has another form
+     * @param json the JSON text in UTF-8
+     * @throws MalformedException if the JSON is not a well-formed state proof
      */
     public static StateProof parse(byte[] json) throws MalformedException {
         JsonReader reader = JsonReader.of(json);
@@ -67,7 +72,7 @@ public record StateProof(Receipt receipt, byte @Nullable [] next, List<byte[]> r
         return page;
     }
 
-    /** Reads all but the closing brace. */
+    /** Reads a state proof except for its closing brace, so that the caller can read further fields. */
     static StateProof readOpen(JsonReader reader) throws MalformedException {
         Receipt.checkVersion("state version", reader.field('{', "state").number(), VERSION);
         Receipt receipt = Receipt.read(reader.field(',', "receipt"));
@@ -94,7 +99,10 @@ public record StateProof(Receipt receipt, byte @Nullable [] next, List<byte[]> r
         return text == null ? null : CanonicalBase64.decode(text, name);
     }
 
-    /** Removes the values. The proof then shows which entries there are, but not their values. */
+    /**
+     * Returns a copy of this proof without values and salts. The copy still proves which entries exist, but not their
+     * values.
+     */
     public StateProof withheld() {
         return new StateProof(
                 receipt,
@@ -105,12 +113,12 @@ public record StateProof(Receipt receipt, byte @Nullable [] next, List<byte[]> r
                         .toList());
     }
 
-    /** The JSON form: one object without white space. */
+    /** Returns the proof as one JSON object without white space. */
     public String toJson() {
         return JsonWriter.toText(this::write);
     }
 
-    /** Writes the JSON form in UTF-8, without holding it in memory. The stream stays open. */
+    /** Streams the proof as JSON in UTF-8, without holding the whole text in memory. Does not close the stream. */
     public void writeJson(OutputStream out) throws IOException {
         JsonWriter.write(out, this::write);
     }
@@ -121,7 +129,7 @@ public record StateProof(Receipt receipt, byte @Nullable [] next, List<byte[]> r
     }
 
     /**
-     * Writes all but the closing brace.
+     * Writes the proof's JSON object except for its closing brace, so that the caller can append further fields.
      *
      * @hidden
      */
@@ -141,7 +149,7 @@ public record StateProof(Receipt receipt, byte @Nullable [] next, List<byte[]> r
         json.raw("]");
     }
 
-    /** Names the root, without the proof. */
+    /** Returns the sequence of the table's root and the number of entries, without keys, values or hashes. */
     @Override
     public String toString() {
         return "StateProof[root at sequence " + receipt.sequence() + ", " + entries.size() + " entries]";

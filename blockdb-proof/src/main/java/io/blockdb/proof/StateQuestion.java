@@ -7,21 +7,21 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a proof of state must answer (LEDGER.md, section State proofs). A verifier takes the question from its
- * caller, never from the proof.
+ * The query that a state proof must answer: a key, a key's history, a prefix or a range (LEDGER.md, section State
+ * proofs). A verifier takes the query from its caller, never from the proof.
  *
  * <p>Immutable. The arrays are not copied and must not be changed.
  */
 public final class StateQuestion {
-    /** The kinds of questions. */
+    /** The kinds of query that a state proof can answer. */
     public enum Kind {
-        /** The newest revision of a key, or that it has none. */
+        /** Selects the newest revision of a key, or proves that the key has none. */
         KEY,
-        /** All revisions of a key. */
+        /** Selects all revisions of a key. */
         HISTORY,
-        /** The newest revision of each key with a prefix. */
+        /** Selects the newest revision of each key with a prefix. */
         PREFIX,
-        /** The newest revision of each key in a range. */
+        /** Selects the newest revision of each key in a range. */
         RANGE
     }
 
@@ -66,18 +66,18 @@ public final class StateQuestion {
         return new StateQuestion(kind, kind == Kind.HISTORY, table, key, end, null, OptionalLong.empty(), 0);
     }
 
-    /** Asks for the newest revision of a key. */
+    /** Creates a query for the newest revision of a key. */
     public static StateQuestion key(TableName table, byte[] key) {
         return of(Kind.KEY, table, key, null);
     }
 
-    /** Asks for all revisions of a key. */
+    /** Creates a query for all revisions of a key. */
     public static StateQuestion history(TableName table, byte[] key) {
         return of(Kind.HISTORY, table, key, null);
     }
 
     /**
-     * Asks for all keys with a prefix. The empty prefix asks for the whole table.
+     * Creates a query for all keys with a prefix. The empty prefix selects the whole table.
      *
      * @throws IllegalArgumentException if the prefix has more than 200 bytes, where a zero byte counts twice
      */
@@ -86,9 +86,9 @@ public final class StateQuestion {
     }
 
     /**
-     * Asks for all keys from {@code from} to before {@code to}.
+     * Creates a query for all keys from {@code from} (inclusive) to {@code to} (exclusive).
      *
-     * @param to null for the end of the table
+     * @param to the exclusive upper bound, or null for the end of the table
      * @throws IllegalArgumentException if a bound has more than 200 bytes, where a zero byte counts twice
      */
     public static StateQuestion range(TableName table, byte[] from, byte @Nullable [] to) {
@@ -96,7 +96,8 @@ public final class StateQuestion {
     }
 
     /**
-     * Asks for all revisions of all keys with a prefix. Only evidence files have this question; no route answers it.
+     * Creates a query for all revisions of all keys with a prefix. Only evidence files use this query; no HTTP route
+     * serves it.
      *
      * @hidden
      */
@@ -106,7 +107,7 @@ public final class StateQuestion {
     }
 
     /**
-     * Whether older revisions belong to the answer too.
+     * Returns whether the query selects all revisions of each key, rather than only the newest.
      *
      * @hidden
      */
@@ -139,43 +140,51 @@ public final class StateQuestion {
         return blocks;
     }
 
-    /** Asks about the state after this many blocks, which is a height plus one. */
+    /** Returns a copy of this query for the snapshot after the given number of blocks, which is a height plus one. */
     public StateQuestion at(long blocks) {
         return new StateQuestion(
                 kind, everyRevision, table, key, end, cursor, OptionalLong.of(checked(blocks)), atLeast);
     }
 
-    /** The number of blocks that the question is about. Empty means all that the signers confirm. */
+    /** Returns the block count of the queried snapshot. Empty means the latest state that the signers confirm. */
     public OptionalLong at() {
         return at;
     }
 
-    /** Refuses an answer about fewer blocks than these, such as one from before the caller's last write. */
+    /**
+     * Returns a copy of this query that rejects a stale result: one that reflects fewer than the given number of
+     * blocks. Use it, for example, to read your own last write.
+     */
     public StateQuestion atLeast(long blocks) {
         return new StateQuestion(kind, everyRevision, table, key, end, cursor, at, checked(blocks));
     }
 
-    /** The fewest blocks that an answer may be about. */
+    /** Returns the minimum number of blocks that the result must reflect, or 0 if any result is fresh enough. */
     public long atLeast() {
         return atLeast;
     }
 
     /**
-     * Asks for a later page. {@link ProvedState#nextQuestion} also fixes the number of blocks.
+     * Returns the query for the page that begins at a cursor. Prefer {@link ProvedState#nextQuestion}, which also pins
+     * the snapshot to that of the previous page.
      *
      * @param next {@link StateProof#next} of the previous page
-     * @throws IllegalArgumentException if no page of this question can end there
+     * @throws IllegalArgumentException if the cursor is not valid for this query
      */
     public StateQuestion from(byte[] next) {
         return new StateQuestion(kind, everyRevision, table, key, end, next, at, atLeast);
     }
 
-    /** Whether a page of this question may end before this text. */
+    /** Returns whether {@code next} is a valid cursor at which the current page may end. */
     boolean mayEndAt(byte[] next) {
         return isCursor(next, low);
     }
 
-    /** A list never ends among the revisions of a key, because it would show an old one as the newest. */
+    /**
+     * Returns whether {@code next} is a well-formed cursor between {@code after} and the end of the query. Unless all
+     * revisions are selected, a cursor must be a whole label: a page break among a key's revisions would let an old
+     * revision pass as the newest.
+     */
     private boolean isCursor(byte[] next, byte[] after) {
         int label = StateTree.labelLength(next);
         return label > 0
@@ -184,42 +193,48 @@ public final class StateQuestion {
                 && Arrays.compareUnsigned(next, high) < 0;
     }
 
-    /** What is asked. */
+    /** Returns the kind of this query. */
     public Kind kind() {
         return kind;
     }
 
-    /** Whether one shard has the whole answer. */
+    /** Returns whether the query concerns a single key, so that one shard has the whole result. */
     public boolean isAboutOneKey() {
         return kind == Kind.KEY || kind == Kind.HISTORY;
     }
 
-    /** The table. */
+    /** Returns the queried table. */
     public TableName table() {
         return table;
     }
 
-    /** The key, the prefix, or the first key of the range. */
+    /** Returns the queried key, the prefix, or the inclusive lower bound of the range. */
     public byte[] key() {
         return key;
     }
 
-    /** The key before which a range ends; otherwise null. */
+    /** Returns the exclusive upper bound of a range. Null if the range is unbounded, or the query is not a range. */
     public byte @Nullable [] end() {
         return end;
     }
 
-    /** Where this page begins; null for the first page. */
+    /** Returns the cursor at which the requested page begins, or null for the first page. */
     public byte @Nullable [] cursor() {
         return cursor;
     }
 
-    /** The lowest position that the question is about. */
+    /**
+     * Returns the inclusive lower bound of the search, in the position order of LEDGER.md: by escaped key, then height,
+     * then sequence.
+     */
     public byte[] low() {
         return low;
     }
 
-    /** The position before which the question ends. */
+    /**
+     * Returns the exclusive upper bound of the search, in the position order of LEDGER.md: by escaped key, then height,
+     * then sequence.
+     */
     public byte[] high() {
         return high;
     }

@@ -18,11 +18,12 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The search of one page in the runs of a table, newest run first (LEDGER.md, section State proofs). The prover
- * writes down what it reads, and the verifier repeats the search on that transcript. The question alone decides which
- * nodes are opened.
+ * The search for one page of a state proof, shared by prover and verifier (LEDGER.md, section State proofs). It visits
+ * a table's runs, which are Merkle search trees, newest first. The prover records the nodes that it reads as a
+ * transcript, and the verifier replays the search on that transcript to recompute each run's hash. The query alone
+ * determines which nodes are expanded, so the prover cannot hide a matching entry.
  *
- * <p>Threading: one thread.
+ * <p>Threading: not thread-safe.
  *
  * @hidden
  */
@@ -35,32 +36,42 @@ public final class StateSearch {
     private final byte[] high;
     private final long at;
     private final boolean history;
+    /** The labels of the keys whose newest matching revision has been found, so that older revisions are skipped. */
     private final Set<byte[]> settled = new TreeSet<>(Arrays::compareUnsigned);
+
     private final NavigableMap<byte[], byte[]> found = new TreeMap<>(Arrays::compareUnsigned);
     private final List<byte[]> shown = new ArrayList<>();
-    private boolean doubled;
+    private boolean duplicateFound;
 
-    /** A subtree of a run. */
+    /** A subtree of a run's Merkle search tree, which the prover reads on demand. */
     public interface Tree {
-        /** Its hash. */
+        /** Returns the subtree's 32-byte Merkle hash. */
         byte[] hash();
 
-        /** Reads its top. */
+        /** Reads the subtree's root node. */
         Top open() throws IOException;
     }
 
-    /** The top of a subtree. */
+    /** The root node of a subtree: either a leaf or an interior node. */
     public sealed interface Top permits Leaf, Fork {}
 
-    /** A record. */
+    /**
+     * A leaf of the search tree, which represents one entry by its sort position and its hash. LEDGER.md calls it a
+     * record.
+     */
     public record Leaf(byte[] position, byte[] entryHash) implements Top {}
 
-    /** A node. */
+    /**
+     * An interior node of the search tree. Positions below {@code separator} are in the left subtree, and all others in
+     * the right.
+     */
     public record Fork(Tree left, Tree right, byte[] separator) implements Top {}
 
     /**
-     * @param next where the page ends, or null
-     * @param at the number of blocks that the answer is about
+     * Prepares the search for one page.
+     *
+     * @param next the cursor at which the page ends (exclusive), or null for the last page
+     * @param at the block count of the queried snapshot
      */
     public StateSearch(StateQuestion question, byte @Nullable [] next, long at) {
         this.low = question.low();
@@ -69,7 +80,10 @@ public final class StateSearch {
         this.history = question.wantsEveryRevision();
     }
 
-    /** The positions and separators that a page shows, also those outside of its question. */
+    /**
+     * Returns all positions and separators that a page discloses, including those of neighbouring keys outside the
+     * query.
+     */
     public static List<byte[]> shownBy(StateProof page, StateQuestion question, long at) throws ProofException {
         StateSearch search = new StateSearch(question, page.next(), at);
         for (byte[] run : page.runs()) {
@@ -78,12 +92,12 @@ public final class StateSearch {
         return search.shown;
     }
 
-    /** The entry hashes of the found records, by position. */
+    /** Returns the entry hashes of the matching leaves found so far, keyed by position. */
     public NavigableMap<byte[], byte[]> found() {
         return Collections.unmodifiableNavigableMap(found);
     }
 
-    /** Searches the next run, and returns the transcript. */
+    /** Searches the next run as the prover, and returns the transcript of that search. */
     public byte[] transcribe(Tree run) throws IOException {
         ByteWriter transcript = new ByteWriter(1024);
         transcribe(run, BOTTOM, StateTree.TOP, transcript);
@@ -103,11 +117,13 @@ public final class StateSearch {
         } else if (top instanceof Leaf leaf) {
             transcript.u8(StateTree.RECORD).u8(leaf.position().length).bytes(leaf.position());
             transcript.bytes(leaf.entryHash());
-            see(leaf.position(), leaf.entryHash());
+            visitLeaf(leaf.position(), leaf.entryHash());
         }
     }
 
-    /** Repeats the search of the next run on its transcript, and returns the hash of the run. */
+    /**
+     * Replays the search of the next run on its transcript as the verifier, and returns the recomputed hash of the run.
+     */
     byte[] replay(byte[] transcript) throws ProofException {
         ByteBuffer rest = ByteBuffer.wrap(transcript);
         byte[] hash = replay(rest, BOTTOM, StateTree.TOP, 0);
@@ -138,7 +154,7 @@ public final class StateSearch {
                         && text.length == label + StateTree.PLACE_LENGTH,
                 "a record is out of place");
         byte[] entryHash = take(rest, Hash.LENGTH);
-        see(text, entryHash);
+        visitLeaf(text, entryHash);
         return StateTree.recordHash(text, entryHash);
     }
 
@@ -156,7 +172,10 @@ public final class StateSearch {
         }
     }
 
-    /** Whether the positions from {@code from} to before {@code to} can have a record of the answer. */
+    /**
+     * Returns whether the subtree for the positions [{@code from}, {@code to}) can contain an entry of the result, and
+     * so must be expanded.
+     */
     private boolean isNeeded(byte[] from, byte[] to) {
         byte[] first = compareUnsigned(from, low) > 0 ? from : low;
         byte[] end = compareUnsigned(to, high) < 0 ? to : high;
@@ -176,17 +195,20 @@ public final class StateSearch {
         return !settled.contains(label) && compareUnsigned(first, tooNew) < 0;
     }
 
-    private void see(byte[] position, byte[] entryHash) {
+    private void visitLeaf(byte[] position, byte[] entryHash) {
         if (compareUnsigned(low, position) <= 0
                 && compareUnsigned(position, high) < 0
                 && Long.compareUnsigned(StateTree.heightOf(position), at) < 0
                 && (history || settled.add(StateTree.labelOf(position)))) {
-            doubled |= found.put(position, entryHash) != null;
+            duplicateFound |= found.put(position, entryHash) != null;
         }
     }
 
-    /** Whether two runs had a found record at the same position. Only a false root has that. */
+    /**
+     * Returns whether two runs contained a matching leaf at the same position, which proves that the signed root is
+     * false.
+     */
     boolean hasDoubled() {
-        return doubled;
+        return duplicateFound;
     }
 }

@@ -8,24 +8,29 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The labels, hashes and schedule of a proved table (LEDGER.md, section State proofs).
+ * The encodings and hashes of the Merkle search trees behind state proofs (LEDGER.md, section State proofs). A table's
+ * entries are split into <i>runs</i> of consecutive entries, each of which is one tree. Within a run, entries are
+ * sorted by <i>position</i>: the key's <i>label</i>, which is a prefix-free encoding of the key, followed by the height
+ * and the sequence.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  *
  * @hidden
  */
 @Internal
 public final class StateTree {
-    /** Bytes of height and sequence, with which a position ends. */
+    /** The length in bytes of the suffix of a position: the entry's height and sequence, 8 bytes each. */
     public static final int PLACE_LENGTH = 16;
 
-    /** A label has at most this many bytes of its escaped key. */
+    /**
+     * The maximum number of bytes of the escaped key in a label. A longer key is truncated, and its hash is appended.
+     */
     public static final int ESCAPED_MAX = 200;
 
-    /** The longest position, in bytes. */
+    /** The maximum length of a position in bytes. */
     public static final int POSITION_MAX = ESCAPED_MAX + Hash.LENGTH + PLACE_LENGTH;
 
-    /** Greater than every position. Nobody writes to it. */
+    /** A sentinel that sorts after every position. Must not be modified. */
     static final byte[] TOP = pastAll(new byte[0]);
 
     static final byte RECORD = 2;
@@ -38,15 +43,21 @@ public final class StateTree {
 
     private StateTree() {}
 
-    /** The entries of a table that form one run. They are numbered from 0, and {@code end} is not among them. */
+    /**
+     * The range of a table's entries that form one run, from {@code first} (inclusive) to {@code end} (exclusive). The
+     * table's entries are numbered from 0 in ledger order.
+     */
     public record Span(long first, long end) {
-        /** The number of entries. */
+        /** Returns the number of entries in the run. */
         public long size() {
             return end - first;
         }
     }
 
-    /** The runs of a table with this many entries, oldest first. */
+    /**
+     * Splits a table with the given number of entries into its runs, oldest first. The split depends only on that
+     * number.
+     */
     public static List<Span> schedule(long entries) {
         List<Span> runs = new ArrayList<>();
         long first = 0;
@@ -67,7 +78,7 @@ public final class StateTree {
                 : first % (2 * size) == 0 && first + size + size / 16 <= entries;
     }
 
-    /** The first {@code limit} bytes of the escaped key, or all if there are fewer. */
+    /** Escapes each 0x00 of a key as 0x00 0xFF, and returns at most the first {@code limit} bytes of the result. */
     static byte[] escape(byte[] key, int limit) {
         byte[] escaped = new byte[Math.min(2 * key.length, limit + 1)];
         int length = 0;
@@ -80,13 +91,16 @@ public final class StateTree {
         return Arrays.copyOf(escaped, Math.min(length, limit));
     }
 
-    /** The label of a key. No label is a prefix of another one. */
+    /**
+     * Returns a key's label: the escaped key terminated by two zero bytes or, if that exceeds 200 bytes, its first 200
+     * bytes and the key's hash. No label is a prefix of another.
+     */
     public static byte[] label(byte[] key) {
         byte[] escaped = escape(key, ESCAPED_MAX);
         if (escaped.length + 2 <= ESCAPED_MAX) {
             return Arrays.copyOf(escaped, escaped.length + 2);
         }
-        // After 199 escaped bytes the padding is the first byte of the terminator.
+        // If the escaped key has 199 bytes, copyOf pads it with the zero byte that begins the terminator.
         byte[] label = Arrays.copyOf(escaped, ESCAPED_MAX + Hash.LENGTH);
         MessageDigest digest = Sha256.digest();
         digest.update(LONG_KEY);
@@ -95,7 +109,10 @@ public final class StateTree {
         return label;
     }
 
-    /** The length of the label with which a text begins, or -1 if it does not begin with a whole label. */
+    /**
+     * Returns the length in bytes of the label at the start of {@code text}, or -1 if it does not begin with a whole
+     * label.
+     */
     static int labelLength(byte[] text) {
         for (int end = 2; end <= Math.min(text.length, ESCAPED_MAX); end++) {
             if (text[end - 2] == 0 && text[end - 1] == 0) {
@@ -105,7 +122,7 @@ public final class StateTree {
         return text.length >= ESCAPED_MAX + Hash.LENGTH ? ESCAPED_MAX + Hash.LENGTH : -1;
     }
 
-    /** Where an entry stands in its run. */
+    /** Returns an entry's sort key within its run: the key's label, followed by the height and the sequence. */
     public static byte[] position(byte[] key, long height, long sequence) {
         byte[] label = label(key);
         byte[] position = Arrays.copyOf(label, label.length + PLACE_LENGTH);
@@ -114,22 +131,25 @@ public final class StateTree {
         return position;
     }
 
-    /** The label in a position. */
+    /** Extracts the key's label from a position. */
     public static byte[] labelOf(byte[] position) {
         return Arrays.copyOf(position, position.length - PLACE_LENGTH);
     }
 
-    /** The height in a position. */
+    /** Extracts the block height from a position. */
     public static long heightOf(byte[] position) {
         return BigEndian.i64(position, position.length - PLACE_LENGTH);
     }
 
-    /** The sequence in a position. */
+    /** Extracts the entry's sequence from a position. */
     public static long sequenceOf(byte[] position) {
         return BigEndian.i64(position, position.length - Long.BYTES);
     }
 
-    /** {@code prefix || TOP}, which is greater than every position with this prefix. */
+    /**
+     * Returns the prefix padded with 0xFF bytes ({@code prefix || TOP}), which sorts after every position with that
+     * prefix.
+     */
     public static byte[] pastAll(byte[] prefix) {
         byte[] end = Arrays.copyOf(prefix, prefix.length + POSITION_MAX + 1);
         Arrays.fill(end, prefix.length, end.length, (byte) 0xff);
@@ -137,8 +157,8 @@ public final class StateTree {
     }
 
     /**
-     * Whether a text is greater than {@code pastAll(prefix)}. A search asks this at every node, so it avoids that long
-     * array.
+     * Returns whether {@code text} sorts after {@code pastAll(prefix)}. A search calls this at every node, so it
+     * normally avoids building that long array.
      */
     static boolean exceedsAll(byte[] text, byte[] prefix) {
         int order = Arrays.compareUnsigned(text, 0, Math.min(text.length, prefix.length), prefix, 0, prefix.length);
@@ -148,12 +168,15 @@ public final class StateTree {
         return text.length > prefix.length + TOP.length && Arrays.compareUnsigned(text, pastAll(prefix)) > 0;
     }
 
-    /** The shortest prefix of a position that is greater than the position before it. */
+    /**
+     * Returns the separator between two adjacent leaves: the shortest prefix of {@code position} that sorts after
+     * {@code before}.
+     */
     public static byte[] separator(byte[] before, byte[] position) {
         return Arrays.copyOf(position, Arrays.mismatch(before, position) + 1);
     }
 
-    /** The hash of a record. */
+    /** Computes the hash of a leaf of a run, which LEDGER.md calls a record. */
     public static byte[] recordHash(byte[] position, byte[] entryHash) {
         MessageDigest digest = Sha256.digest();
         digest.update(RECORD);
@@ -161,7 +184,7 @@ public final class StateTree {
         return digest.digest(position);
     }
 
-    /** The hash of a node. */
+    /** Computes the hash of an interior node from its children's hashes and its separator. */
     public static byte[] nodeHash(byte[] left, byte[] right, byte[] separator) {
         MessageDigest digest = Sha256.digest();
         digest.update(NODE);
@@ -170,7 +193,7 @@ public final class StateTree {
         return digest.digest(separator);
     }
 
-    /** The root of a table, from the hashes of its runs, newest first. */
+    /** Computes a table's root from the hashes of its runs, newest first. */
     public static Hash root(List<byte[]> runs) {
         MessageDigest digest = Sha256.digest();
         digest.update(ROOT);

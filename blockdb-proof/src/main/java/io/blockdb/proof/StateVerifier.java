@@ -9,21 +9,22 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Checks one page of a proof of state with only the verifier keys: the steps of LEDGER.md, section State proofs. No
- * I/O, no clock. {@link StatePages} checks that pages and shards are complete.
+ * Checks one page of a {@link StateProof} offline, by the steps of LEDGER.md, section State proofs. It needs only the
+ * public keys, and uses no I/O and no clock. Use {@link StatePages} to check that no page or shard is missing.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class StateVerifier {
     private StateVerifier() {}
 
     /**
-     * Checks a proof against the caller's own question.
+     * Checks a page against the caller's own query, and returns the revisions that it proves.
      *
-     * @throws ProofException if the proof is not valid or does not answer this question; it names the failed step
+     * @throws ProofException if the proof is not valid or does not answer this query; the exception names the failed
+     *     step
      */
     public static ProvedState verify(StateProof proof, StateQuestion question, Keyring keys) throws ProofException {
-        return answer(proof, question, ReceiptVerifier.verify(proof.receipt(), keys.of(proof.receipt())));
+        return verifyPage(proof, question, ReceiptVerifier.verify(proof.receipt(), keys.of(proof.receipt())));
     }
 
     /**
@@ -33,26 +34,26 @@ public final class StateVerifier {
      */
     public static ProvedState verifyUnder(StateProof proof, StateQuestion question, Checkpoint checkpoint)
             throws ProofException {
-        return answer(proof, question, ReceiptVerifier.verifyUnder(proof.receipt(), checkpoint));
+        return verifyPage(proof, question, ReceiptVerifier.verifyUnder(proof.receipt(), checkpoint));
     }
 
-    private static ProvedState answer(StateProof proof, StateQuestion question, ProvedEntry stated)
+    private static ProvedState verifyPage(StateProof proof, StateQuestion question, ProvedEntry rootEntry)
             throws ProofException {
-        byte[] value = stated.value();
+        byte[] value = rootEntry.value();
         if (value == null
-                || !stated.table().equals(StateRoot.TABLE)
-                || !Arrays.equals(stated.key(), question.table().toString().getBytes(UTF_8))) {
+                || !rootEntry.table().equals(StateRoot.TABLE)
+                || !Arrays.equals(rootEntry.key(), question.table().toString().getBytes(UTF_8))) {
             throw refusal("its receipt does not show a root of table '" + question.table() + "'");
         }
         StateRoot root;
         StateConfirmation confirmed;
         try {
             root = StateRoot.parse(value);
-            confirmed = StateConfirmation.of(stated.checkpoint());
+            confirmed = StateConfirmation.of(rootEntry.checkpoint());
         } catch (MalformedException e) {
             throw refusal(e.getMessage());
         }
-        long at = checkedBlocks(question, stated, root, confirmed);
+        long at = checkedBlocks(question, rootEntry, root, confirmed);
         checkShard(question, root);
         byte[] next = proof.next();
         if (next != null && !question.mayEndAt(next)) {
@@ -84,18 +85,21 @@ public final class StateVerifier {
                 Optional.ofNullable(next).map(cursor -> question.at(at).from(cursor)),
                 at,
                 root,
-                stated.checkpoint());
+                rootEntry.checkpoint());
     }
 
-    /** The number of blocks that the answer is about. */
+    /**
+     * Checks the signers' confirmation against the root and the query, and returns the block count of the proved
+     * snapshot.
+     */
     private static long checkedBlocks(
-            StateQuestion question, ProvedEntry stated, StateRoot root, StateConfirmation confirmed)
+            StateQuestion question, ProvedEntry rootEntry, StateRoot root, StateConfirmation confirmed)
             throws ProofException {
-        if (confirmed.sequence() != stated.sequence()) {
+        if (confirmed.sequence() != rootEntry.sequence()) {
             throw refusal("the signers confirm the root at sequence " + confirmed.sequence() + ", the receipt shows "
-                    + stated.sequence());
+                    + rootEntry.sequence());
         }
-        long treeSize = stated.checkpoint().treeSize();
+        long treeSize = rootEntry.checkpoint().treeSize();
         if (confirmed.blocks() < root.blocks() || confirmed.blocks() > treeSize) {
             throw refusal("the signers confirm " + confirmed.blocks() + " blocks, expected " + root.blocks() + " to "
                     + treeSize);
@@ -110,7 +114,8 @@ public final class StateVerifier {
 
     private static void checkShard(StateQuestion question, StateRoot root) throws ProofException {
         if (question.isAboutOneKey()) {
-            // There are fewer slots than an int has values, so more shards than that change nothing.
+            // Clamping does not change the result: with at least as many shards as the 1,024 slots, the shard equals
+            // the slot.
             int shards = (int) Math.min(root.shards(), Integer.MAX_VALUE);
             int home = ShardLayout.shardOf(question.table(), question.key(), shards);
             if (home != root.shard()) {

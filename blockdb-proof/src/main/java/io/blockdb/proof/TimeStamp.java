@@ -20,16 +20,19 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A time stamp of a checkpoint: the response of a time-stamping authority (RFC 3161). It proves that the history
- * existed at that time. What is stamped is the SHA-256 of the checkpoint's text without the signatures, because those
- * vary.
+ * A trusted time stamp of a checkpoint: the response of a time-stamping authority (RFC 3161). It proves that the
+ * checkpoint's history existed at the stamped time. The stamp covers the SHA-256 of the checkpoint's text without the
+ * signature lines, because those vary.
  *
- * <p>An instance has the right form. {@link #verify} says whether it is true. Immutable.
+ * <p>An instance is only well-formed; use {@link #verify} to check that it is valid. Immutable.
  */
 public final class TimeStamp {
     private static final int LENGTH_MAX = 64 << 10;
     private static final String SIGNED_DATA = "2a864886f70d010702";
-    /** A statement that the stamp is a qualified one (ETSI EN 319 422). It restricts nothing. */
+    /**
+     * The OID of the extension that marks a qualified time stamp (ETSI EN 319 422). It imposes no restriction, so it is
+     * accepted even if critical.
+     */
     private static final String QC_STATEMENTS = "2b06010505070103";
 
     private static final Pattern TIME =
@@ -76,12 +79,15 @@ public final class TimeStamp {
         nonce = info.at(BerValue.INTEGER) ? info.integer() : null;
         info.skip(BerValue.FIELD);
         if (info.at(BerValue.FIELD + 1)) {
-            refuseCritical(info.next());
+            rejectCriticalExtensions(info.next());
         }
         info.end();
     }
 
-    /** The request for a stamp of a checkpoint. It asks for the authority's certificate. */
+    /**
+     * Encodes the RFC 3161 request to time-stamp a checkpoint. The request tells the authority to include its
+     * certificate in the response.
+     */
     public static byte[] request(Checkpoint checkpoint, long nonce) {
         byte[] algorithm = BerValue.encode(
                 BerValue.SEQUENCE,
@@ -96,9 +102,9 @@ public final class TimeStamp {
     }
 
     /**
-     * Reads a response, as {@code openssl ts -reply} writes it.
+     * Parses an RFC 3161 response, such as {@code openssl ts -reply} writes, without verifying it.
      *
-     * @throws MalformedException if it has another form, or is a refusal
+     * @throws MalformedException if the response is not well-formed, or the authority rejected the request
      */
     public static TimeStamp parse(byte[] response) throws MalformedException {
         try {
@@ -122,7 +128,8 @@ public final class TimeStamp {
     }
 
     /**
-     * Authorities add attribute certificates, and some that the JDK cannot read. The chain decides which are needed.
+     * Collects the X.509 certificates of the response. Skips attribute certificates and those that the JDK cannot
+     * parse, which some authorities include. If a skipped certificate is needed, verification fails later.
      */
     private void readCertificates(BerValue list) throws MalformedException {
         while (list.hasNext()) {
@@ -143,7 +150,7 @@ public final class TimeStamp {
         }
     }
 
-    private static void refuseCritical(BerValue extensions) throws MalformedException {
+    private static void rejectCriticalExtensions(BerValue extensions) throws MalformedException {
         while (extensions.hasNext()) {
             BerValue extension = extensions.next(BerValue.SEQUENCE);
             if (!extension.oid().equals(QC_STATEMENTS) && extension.flag()) {
@@ -167,23 +174,25 @@ public final class TimeStamp {
         return Sha256.create().digest(text.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** The time that the stamp claims. */
+    /** Returns the stamped time, which can be trusted only after {@link #verify} has succeeded. */
     public Instant time() {
         return time;
     }
 
-    /** Whether this is the response to the {@link #request} with that nonce. */
+    /**
+     * Returns whether this time stamp echoes the nonce of a {@link #request}, and so is the response to that request.
+     */
     public boolean answers(long nonce) {
         return BigInteger.valueOf(nonce).equals(this.nonce);
     }
 
     /**
-     * Checks that a trusted authority has stamped the checkpoint. Certificates must have been valid at the time of the
-     * stamp. Nobody is asked whether they were revoked since.
+     * Checks that a trusted authority has stamped the checkpoint. The certificates must have been valid at the stamped
+     * time. Revocation is not checked.
      *
-     * @param roots the certificates that are trusted, at least one
-     * @return the name in the authority's certificate
-     * @throws ProofException if the stamp is of something else, or not valid
+     * @param roots the trusted root certificates, at least one
+     * @return the subject name in the authority's certificate
+     * @throws ProofException if the stamp covers another checkpoint, or is not valid
      */
     public String verify(Checkpoint checkpoint, Collection<X509Certificate> roots) throws ProofException {
         if (!MessageDigest.isEqual(imprint, imprint(checkpoint))) {

@@ -28,13 +28,19 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** The one signature of a time stamp: a SignerInfo of RFC 5652, with the attributes that RFC 3161 and 5816 demand. */
+/**
+ * Parses and verifies the single signature of a time stamp: a CMS SignerInfo (RFC 5652), with the signed attributes
+ * that RFC 3161 and RFC 5816 require.
+ */
 final class TimeStampSignerInfo {
     static final String SHA_256 = "608648016503040201";
     static final String TST_INFO = "2a864886f70d0109100104";
 
     private static final String SHA_1 = "2b0e03021a";
-    /** Some authorities name the algorithm of the signature where that of its hash belongs. */
+    /**
+     * Maps the OID of a digest algorithm, in hex, to its JCA name. It includes the RSA signature OIDs, which some
+     * authorities put in the digest field.
+     */
     private static final Map<String, String> DIGESTS = Map.of(
             SHA_256,
             "SHA-256",
@@ -65,8 +71,11 @@ final class TimeStampSignerInfo {
     private static final String TIME_STAMPING = "1.3.6.1.5.5.7.3.8";
 
     private final String digest;
-    /** The standard signs the distinguished encoding of the attributes. Some sign them as they send them. */
-    private final List<byte[]> signed;
+    /**
+     * The two encodings of the signed attributes that the signature may cover: as received, and in DER. The standard
+     * requires DER, but some authorities sign the bytes that they send.
+     */
+    private final List<byte[]> signedEncodings;
 
     private final byte[] contentDigest;
     private final String certificateDigest;
@@ -77,13 +86,14 @@ final class TimeStampSignerInfo {
 
     TimeStampSignerInfo(BerValue info) throws MalformedException {
         info.next(BerValue.INTEGER);
-        // The name of the certificate is not signed. Its hash among the attributes is.
+        // Skip the signer identifier, which is not signed. The certificate is found by its hash in the signed
+        // attributes.
         info.next();
         digest = digest(info.next(BerValue.SEQUENCE).oid());
         BerValue list = info.next(BerValue.FIELD);
         byte[] asSent = list.encoded();
         asSent[0] = BerValue.SET;
-        signed = List.of(asSent, list.distinguished(BerValue.SET));
+        signedEncodings = List.of(asSent, list.distinguished(BerValue.SET));
         Map<String, BerValue> attributes = new HashMap<>();
         while (list.hasNext()) {
             BerValue attribute = list.next(BerValue.SEQUENCE);
@@ -100,13 +110,12 @@ final class TimeStampSignerInfo {
         contentDigest = hash.octets();
         hash.end();
 
-        boolean second = attributes.containsKey(SIGNING_CERTIFICATE_V2);
-        BerValue id = attribute(
-                        attributes, second ? SIGNING_CERTIFICATE_V2 : SIGNING_CERTIFICATE, "signing certificate")
+        boolean isV2 = attributes.containsKey(SIGNING_CERTIFICATE_V2);
+        BerValue id = attribute(attributes, isV2 ? SIGNING_CERTIFICATE_V2 : SIGNING_CERTIFICATE, "signing certificate")
                 .next(BerValue.SEQUENCE)
                 .next(BerValue.SEQUENCE)
                 .next(BerValue.SEQUENCE);
-        String byDefault = second ? SHA_256 : SHA_1;
+        String byDefault = isV2 ? SHA_256 : SHA_1;
         String idHash = id.at(BerValue.SEQUENCE) ? id.next().oid() : byDefault;
         certificateDigest = idHash.equals(SHA_1) ? "SHA-1" : digest(idHash);
         certificateHash = id.octets();
@@ -160,9 +169,10 @@ final class TimeStampSignerInfo {
     }
 
     /**
-     * Checks the signature, and that its certificate was fit for time stamps at that time.
+     * Verifies the signature over {@code content}, and checks that the signing certificate is dedicated to time
+     * stamping and chained to a trusted root at the given time.
      *
-     * @return that certificate
+     * @return the signing certificate
      */
     X509Certificate verify(
             byte[] content, Instant time, List<X509Certificate> included, Collection<X509Certificate> roots)
@@ -173,10 +183,10 @@ final class TimeStampSignerInfo {
         List<X509Certificate> known = new ArrayList<>(included);
         known.addAll(roots);
         X509Certificate signer = signerAmong(known);
-        if (!isSignedBy(signer, signed.get(0)) && !isSignedBy(signer, signed.get(1))) {
+        if (!isSignedBy(signer, signedEncodings.get(0)) && !isSignedBy(signer, signedEncodings.get(1))) {
             throw new SignatureException("its signature is invalid");
         }
-        // Either of digitalSignature and nonRepudiation will do (RFC 5280, 4.2.1.12).
+        // The key usage must include digitalSignature (bit 0) or nonRepudiation (bit 1); see RFC 5280, 4.2.1.12.
         boolean[] usage = signer.getKeyUsage();
         if (usage != null && !usage[0] && !usage[1]) {
             throw new CertificateException("the key of its certificate is not meant for signatures");
@@ -225,7 +235,7 @@ final class TimeStampSignerInfo {
         return spec;
     }
 
-    // The JDK's certificates take no Instant.
+    // The JDK's certificate API takes a Date, not an Instant.
     @SuppressWarnings("JavaUtilDate")
     private static void checkChain(
             X509Certificate signer, Instant time, List<X509Certificate> known, Collection<X509Certificate> roots)
@@ -240,7 +250,7 @@ final class TimeStampSignerInfo {
                 roots.stream().map(root -> new TrustAnchor(root, null)).collect(Collectors.toSet()), target);
         rules.setDate(Date.from(time));
         rules.setRevocationEnabled(false);
-        // A qualifier is a notice for people, or the address of one.
+        // Accept policy qualifiers, which are only human-readable notices or their URLs.
         rules.setPolicyQualifiersRejected(false);
         rules.addCertPathChecker(new QualifiedStatements());
         rules.addCertStore(CertStore.getInstance("Collection", new CollectionCertStoreParameters(known)));
@@ -254,7 +264,10 @@ final class TimeStampSignerInfo {
         }
     }
 
-    /** Accepts the statements of a qualified certificate (RFC 3739), which may be critical and restrict no stamp. */
+    /**
+     * Accepts the qcStatements extension of a qualified certificate (RFC 3739). It may be marked critical, but does not
+     * restrict time stamps.
+     */
     private static final class QualifiedStatements extends PKIXCertPathChecker {
         @Override
         public void init(boolean forward) {}

@@ -9,20 +9,23 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A public key of a ledger, used to check its checkpoints (LEDGER.md, section Ledger tree and checkpoint).
- * {@link #toString} is its published form, the verifier key of C2SP signed notes:
- * {@code <origin>+<8 hex digits of key_id>+<base64(0x01 || public key)>}. Immutable, compared by value.
+ * {@link #toString} returns its published form, the verifier key of C2SP signed notes: {@code <origin>+<8 hex digits of
+ * key_id>+<base64(0x01 || public key)>}. Immutable, and compared by value.
  */
 public final class VerifierKey {
     /** Length in bytes of a public key. */
     public static final int PUBLIC_KEY_LENGTH = Ed25519.KEY_LENGTH;
 
-    /** Signature type of signed notes for Ed25519. */
+    /** The byte that identifies Ed25519 as the signature type in C2SP signed notes. */
     private static final byte ED25519 = 1;
 
     private static final int KEY_ID_LENGTH = 4;
 
     private final Origin origin;
-    /** The type and the public key, as they are used for the key_id and the published form. */
+    /**
+     * The signature type byte followed by the public key. These bytes are hashed for the key_id, and encoded in the
+     * published form.
+     */
     private final byte[] typed;
 
     private final String keyId;
@@ -34,7 +37,7 @@ public final class VerifierKey {
     }
 
     /**
-     * Creates the key of a ledger from a public key.
+     * Creates a ledger's verifier key from a raw Ed25519 public key.
      *
      * @throws IllegalArgumentException if the public key does not have 32 bytes, is not a point of the curve (RFC 8032,
      *     5.1.3), or is a point whose order divides 8
@@ -51,10 +54,10 @@ public final class VerifierKey {
     }
 
     /**
-     * Parses the published form, strictly: accepts only the output of {@link #toString}.
+     * Parses the published form strictly: only the output of {@link #toString} is accepted.
      *
      * @throws MalformedException if the text has another form, the name is not an origin, the key_id does not match the
-     *     key, or {@link #of} refuses the public key
+     *     key, or {@link #of} rejects the public key
      */
     public static VerifierKey parse(String text) throws MalformedException {
         int first = text.indexOf('+');
@@ -103,17 +106,20 @@ public final class VerifierKey {
         return HexFormat.of().formatHex(hash, 0, KEY_ID_LENGTH);
     }
 
-    /** The ledger that the key belongs to; the key's name. */
+    /** Returns the origin of the ledger to which the key belongs, which is also the key's name. */
     public Origin origin() {
         return origin;
     }
 
-    /** The key_id: first 4 bytes of {@code H(name || "\n" || 0x01 || public key)}, as 8 lower-case hex digits. */
+    /**
+     * Returns the key_id as 8 lower-case hex digits: the first 4 bytes of the SHA-256 of
+     * {@code name || "\n" || 0x01 || public key}.
+     */
     public String keyId() {
         return keyId;
     }
 
-    /** A copy of the public key's 32 bytes. */
+    /** Returns a copy of the raw 32-byte public key. */
     public byte[] publicKey() {
         return Arrays.copyOfRange(typed, 1, typed.length);
     }

@@ -3,18 +3,18 @@ package io.blockdb.proof;
 import io.blockdb.base.Internal;
 
 /**
- * What the checkpoint of a proof should carry.
+ * The third-party attestations that a client requests on the checkpoint of a proof.
  *
- * @param witnessed cosignatures
- * @param stamped a time stamp
+ * @param witnessed whether witness cosignatures are requested
+ * @param stamped whether an RFC 3161 time stamp is requested
  * @hidden
  */
 @Internal
 public record Wanted(boolean witnessed, boolean stamped) {
-    /** Only the ledger's own signatures. */
+    /** Requests only the ledger's own signatures. */
     public static final Wanted NOTHING = new Wanted(false, false);
 
-    /** Whether anything is wanted. */
+    /** Returns whether cosignatures or a time stamp are requested. */
     public boolean any() {
         return witnessed || stamped;
     }

@@ -10,10 +10,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Says which witnesses must have cosigned a checkpoint (LEDGER.md, section Witnesses and timestamps). This is checked
- * in addition to the ledger's own signatures, never in their place.
+ * Specifies which witnesses must have cosigned a checkpoint (LEDGER.md, section Witnesses and timestamps). Cosignatures
+ * are checked in addition to the ledger's own signatures, and never replace them.
  *
- * <p>Immutable; may be used from any thread.
+ * <p>Immutable and thread-safe.
  */
 public final class WitnessPolicy {
     private static final String NONE = "none";
@@ -21,7 +21,7 @@ public final class WitnessPolicy {
     private final List<NoteKey> logs = new ArrayList<>();
     private final Map<String, NoteKey> witnesses = new LinkedHashMap<>();
 
-    /** Each comes after its members. */
+    /** The groups by name, in definition order. A group follows its members, so one pass evaluates them all. */
     private final Map<String, Group> groups = new LinkedHashMap<>();
 
     private @Nullable Group quorum;
@@ -35,10 +35,10 @@ public final class WitnessPolicy {
     private WitnessPolicy() {}
 
     /**
-     * Parses a C2SP tlog-policy, or a plain list: keys of witnesses between white space, which must all have cosigned.
-     * A key of an unknown type, such as ML-DSA, counts as not having signed.
+     * Parses a C2SP tlog-policy, or a list of witness keys separated by white space, all of which must then have
+     * cosigned. A key of an unknown type, such as ML-DSA, counts as not having signed.
      *
-     * @throws MalformedException if the text is neither; the message names the line
+     * @throws MalformedException if the text is neither a policy nor a list of keys; the message names the line
      */
     public static WitnessPolicy parse(String text) throws MalformedException {
         List<List<String>> lines = text.replaceFirst("^\uFEFF", "")
@@ -130,10 +130,11 @@ public final class WitnessPolicy {
     }
 
     /**
-     * Checks that the quorum has cosigned. If the policy names logs, one of these must have signed as well.
+     * Checks that a quorum of the policy's witnesses has cosigned the checkpoint. If the policy names logs, one of
+     * those must have signed as well.
      *
-     * @return the cosignatures of the policy's witnesses, in its order
-     * @throws ProofException if too few have cosigned, or a line of a key of the policy is invalid
+     * @return the cosignatures of the policy's witnesses, in the order of the policy
+     * @throws ProofException if too few witnesses have cosigned, or a signature by one of the policy's keys is invalid
      */
     public List<Cosignature> verify(Checkpoint checkpoint) throws ProofException {
         SignedNote note = checkpoint.signedNote();

@@ -7,16 +7,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The evidence in an answer of a server (LEDGER.md, section Evidence of a write). Nothing of it is checked yet.
+ * The proofs that a server attaches to the response to a write (LEDGER.md, section Evidence of a write). They are
+ * parsed, but not yet verified.
  *
- * @param written null if the answer has none
- * @param consistency proofs from earlier checkpoints to that of {@code written}
+ * @param written the proof of the write; null if the response has none
+ * @param consistency consistency proofs from earlier checkpoints to the checkpoint of {@code written}
  */
 public record AttachedEvidence(@Nullable WriteProof written, List<GrowthProof> consistency) {
-    /** That of an answer without evidence. */
+    /** Represents a response without any proofs. */
     public static final AttachedEvidence NONE = new AttachedEvidence(null, List.of());
 
-    /** Parses an answer in UTF-8, and ignores its other fields. */
+    /** Parses the proofs from a JSON response in UTF-8, and ignores the response's other fields. */
     public static AttachedEvidence parse(byte[] json) throws MalformedException {
         JsonReader reader = JsonReader.of(json);
         WriteProof written = null;

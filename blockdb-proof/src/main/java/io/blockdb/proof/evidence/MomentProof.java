@@ -20,25 +20,29 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last block that each ledger has at a moment (LEDGER.md, section Point in time). An instance has the right form,
- * but {@link #verify} checks whether it is valid.
+ * The proof of a point in time: it identifies the last block of each ledger in a snapshot (LEDGER.md, section Point in
+ * time). An instance is only well-formed; use {@link #verify} to check that it is valid.
  *
- * @param ledgers in the order of the shards
- * @param late the ids of the transactions that are committed by then, and write to the table that was asked for
- *     afterwards
- * @param headers stand in for the receipts that the caller may not get
+ * @param ledgers the snapshot's position in each ledger, in shard order
+ * @param late the ids of the <i>late</i> transactions: cross-shard transactions that commit within the snapshot, but
+ *     whose writes to the queried table lie after it
+ * @param headers block headers that replace the receipts which the caller is not permitted to see
  */
 public record MomentProof(List<Ledger> ledgers, List<String> late, List<Header> headers) {
-    /** A closed cut of several shards may lack blocks that are up to this much earlier than its time. */
+    /**
+     * The tolerance for a cross-shard snapshot at a given time, in microseconds. To be consistent, the snapshot may
+     * omit blocks whose timestamps are less than this much earlier than that time.
+     */
     public static final long SLACK_MICROS = 2_000_000;
 
     /**
-     * The moment in one ledger.
+     * The position of a snapshot in one ledger.
      *
-     * @param height the last block of the moment
-     * @param checkpoint a signed note that covers every write that was answered before the request
-     * @param block the receipt of some entry of that block, which shows its time; null if it is not shown
-     * @param next the same for the following block; null if it is not shown, or if there is none
+     * @param height the height of the snapshot's last block
+     * @param checkpoint a signed note that covers every write that was acknowledged before the request
+     * @param block the receipt of any entry of that block, which proves the block's timestamp; null if the server omits
+     *     it
+     * @param next such a receipt for the following block; null if the server omits it, or there is no following block
      */
     public record Ledger(
             long height,
@@ -66,13 +70,13 @@ public record MomentProof(List<Ledger> ledgers, List<String> late, List<Header> 
     }
 
     /**
-     * A block without any of its entries.
+     * A block header with its inclusion proof, which proves the block's timestamp without disclosing any entry.
      *
-     * @param header its header
-     * @param path leads from there to the checkpoint of its ledger
+     * @param header the block's header
+     * @param path the Merkle path from the block to the root of its ledger's checkpoint
      */
     public record Header(BlockHeader header, List<Hash> path) {
-        /** What a valid receipt shows of its block. */
+        /** Extracts the block header and its Merkle path from a valid receipt. */
         public static Header of(Receipt receipt) {
             return new Header(receipt.blockHeader(), receipt.blockPath());
         }
@@ -87,22 +91,22 @@ public record MomentProof(List<Ledger> ledgers, List<String> late, List<Header> 
         }
     }
 
-    /** Copies the lists. */
+    /** Creates a proof with immutable copies of the lists. */
     public MomentProof {
         ledgers = List.copyOf(ledgers);
         late = List.copyOf(late);
         headers = List.copyOf(headers);
     }
 
-    /** Evidence without further headers. */
+    /** Creates a proof without separate block headers. */
     public MomentProof(List<Ledger> ledgers, List<String> late) {
         this(ledgers, late, List.of());
     }
 
     /**
-     * Parses the answer of a server. Fields that it does not know are ignored, except in receipts.
+     * Parses the proof from a server's response. Unknown fields are ignored, except in receipts and headers.
      *
-     * @param json UTF-8
+     * @param json the JSON text in UTF-8
      */
     public static MomentProof parse(byte[] json) throws MalformedException {
         JsonReader reader = JsonReader.of(json);
@@ -122,11 +126,12 @@ public record MomentProof(List<Ledger> ledgers, List<String> late, List<Header> 
     }
 
     /**
-     * Checks the checkpoints, and the times of the blocks that are shown. The caller compares the number of ledgers and
-     * their heights with what it has asked for and with what it knew before.
+     * Checks the checkpoints, and the timestamps of the blocks that the proof includes. The caller must still compare
+     * the number of ledgers and their heights with its request, and the checkpoints with those that it already trusts.
      *
-     * @param micros the time that was asked for, in microseconds since the Unix epoch; null if none was
-     * @throws ProofException if the evidence is not valid, or shows that the heights are not those of the time
+     * @param micros the requested time, in microseconds since the Unix epoch; null if the request named no time
+     * @throws ProofException if the proof is not valid, or shows that the heights do not correspond to the requested
+     *     time
      */
     public ProvedMoment verify(Keyring keys, @Nullable Long micros) throws ProofException {
         require(!ledgers.isEmpty(), "it has no ledger");
@@ -177,7 +182,10 @@ public record MomentProof(List<Ledger> ledgers, List<String> late, List<Header> 
         return new ProvedMoment.Ledger(checkpoint, height, enclosed, time);
     }
 
-    /** The time of a block, by its receipt or else by its header. Null if neither is shown. */
+    /**
+     * Returns a block's verified timestamp in microseconds since the Unix epoch, from the receipt or else from
+     * {@link #headers}. Returns null if the proof has neither.
+     */
     private @Nullable Long timeOf(@Nullable Receipt receipt, long height, Checkpoint checkpoint) throws ProofException {
         if (receipt != null) {
             ProvedEntry entry = ReceiptVerifier.verifyUnder(receipt, checkpoint);

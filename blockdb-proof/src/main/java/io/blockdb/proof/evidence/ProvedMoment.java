@@ -12,58 +12,62 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a {@link MomentProof} proves. That a cut is closed, and that all its late transactions are named, is the
- * server's word.
+ * What a {@link MomentProof} proves about a point in time. Two things are only asserted by the server: that a
+ * cross-shard snapshot is consistent, and that its list of late transactions is complete.
  *
- * @param ledgers in the order of the shards
- * @param late the ids of the late transactions, whose bundles are still to be checked
+ * @param ledgers the snapshot's position in each ledger, in shard order
+ * @param late the ids of the cross-shard transactions that commit within the snapshot but write after it; the caller
+ *     must still check their bundles
  */
 public record ProvedMoment(List<Ledger> ledgers, List<String> late) {
 
     /**
-     * The moment in one ledger.
+     * The verified position of a snapshot in one ledger.
      *
-     * @param checkpoint shows that the block exists
-     * @param height the last block of the moment
-     * @param timeProved whether a time was asked for, and no later block of the checkpoint belongs to it
-     * @param timestamp the time of that block, in microseconds since the Unix epoch; null if its header is not shown
+     * @param checkpoint the verified checkpoint, which covers the block at {@code height}
+     * @param height the height of the snapshot's last block
+     * @param timeProved whether a time was requested, and block timestamps prove that this is the checkpoint's last
+     *     block at that time; with shards, up to {@link MomentProof#SLACK_MICROS}
+     * @param timestamp the time of that block, in microseconds since the Unix epoch; null if the proof omits its header
      */
     public record Ledger(
             Checkpoint checkpoint,
             long height,
             boolean timeProved,
             @Nullable Long timestamp) {
-        /** A moment whose block has no header. */
+        /** Creates a position whose block timestamp is unknown. */
         public Ledger(Checkpoint checkpoint, long height, boolean timeProved) {
             this(checkpoint, height, timeProved, null);
         }
 
-        /** The id of the ledger. */
+        /** Returns the id of the ledger that the checkpoint names. */
         public LedgerId id() {
             return checkpoint.origin().ledgerId();
         }
     }
 
     /**
-     * An entry that belongs to a moment, although its block does not.
+     * An entry that lies after a cross-shard snapshot in its own ledger, but belongs to the snapshot because its
+     * transaction committed within it.
      *
-     * @param ledger its ledger
-     * @param sequence its sequence there
-     * @param leaf what is hashed of it
+     * @param ledger the ledger that contains the entry
+     * @param sequence the entry's sequence in that ledger
+     * @param leaf the entry's leaf data
      */
     public record LateEntry(LedgerId ledger, long sequence, EntryLeaf leaf) {}
 
-    /** Copies the lists. */
+    /** Creates a result with immutable copies of the lists. */
     public ProvedMoment {
         ledgers = List.copyOf(ledgers);
         late = List.copyOf(late);
     }
 
     /**
-     * The entries that a late transaction adds to this moment, in all tables.
+     * Returns the entries, of any table, that a cross-shard transaction wrote after this snapshot although it committed
+     * within it.
      *
-     * @param id the id whose bundle was asked for
-     * @throws ProofException if the bundle is that of another transaction, or its commit is later than the moment
+     * @param id the transaction id for which the bundle was requested
+     * @throws ProofException if the bundle belongs to another transaction, or its commit lies after the snapshot
      */
     public List<LateEntry> lateEntries(String id, ProvedTransaction bundle) throws ProofException {
         MomentProof.require(
@@ -74,9 +78,12 @@ public record ProvedMoment(List<Ledger> ledgers, List<String> late) {
     }
 
     /**
-     * The entries that a transaction adds to a cut, in those ledgers whose heights are given.
+     * Returns the entries that a transaction wrote after a cross-shard snapshot although it committed within it.
+     * Ledgers that are missing from {@code heights} contribute no entries.
      *
-     * @throws ProofException if its commit is later than the cut, or the cut lacks the height of its home
+     * @param heights the height of the snapshot's last block in each ledger
+     * @throws ProofException if the commit lies after the snapshot, or {@code heights} lacks the transaction's home
+     *     ledger
      */
     public static List<LateEntry> lateEntries(Map<LedgerId, Long> heights, ProvedTransaction bundle)
             throws ProofException {

@@ -5,19 +5,20 @@ import io.blockdb.proof.ProvedEntry;
 import java.util.List;
 
 /**
- * All entries of a table from a block to the end of a signed tree. It has no values, so a client may keep it.
+ * A verified tail: all entries of one table from a given block to the end of a checkpoint. It contains no values, so a
+ * client may cache it.
  *
- * @param count the checkpoint that counts them
- * @param start the first block
- * @param entries by ascending sequence
+ * @param count the checkpoint whose extension line has the signed {@link EntryCount} of these entries
+ * @param start the height of the first block of the tail
+ * @param entries the table's entries in those blocks, by ascending sequence
  */
 public record ProvedTail(Checkpoint count, long start, List<Entry> entries) {
     /**
-     * An entry of the tail.
+     * The key and ledger position of one entry in a tail.
      *
-     * @param key its key
-     * @param sequence its number in the ledger
-     * @param height the number of its block
+     * @param key the entry's key
+     * @param sequence the entry's sequence number in the ledger
+     * @param height the height of the entry's block
      */
     public record Entry(byte[] key, long sequence, long height) {
         Entry(ProvedEntry proved) {
@@ -25,7 +26,9 @@ public record ProvedTail(Checkpoint count, long start, List<Entry> entries) {
         }
     }
 
-    /** The blocks that it covers. */
+    /**
+     * Returns the range of blocks that this tail covers, which a later request passes to the server as already known.
+     */
     public TailedProof.Known blocks() {
         return new TailedProof.Known(start, count.treeSize());
     }

@@ -21,43 +21,46 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the proof of a key with its tail: the steps of LEDGER.md, section The tail. No I/O, no clock.
+ * Checks a {@link TailedProof}, which proves a key's current value from the table's latest root and the entries written
+ * since (the <i>tail</i>). It follows the steps of LEDGER.md, section The tail, and uses no I/O and no clock.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class TailVerifier {
     private TailVerifier() {}
 
     /**
-     * What is proved of a key.
+     * The proved current state of one key.
      *
-     * @param newest its newest revision, also if that is a deletion or has expired; null if it has none
-     * @param leaf the leaf data of that revision
-     * @param page what the root alone proves
-     * @param tail null if the proof has none
+     * @param newest the key's newest revision, even if that is a deletion or has expired; null if the key has none
+     * @param leaf the leaf data of that revision; null if {@code newest} is null
+     * @param page what the state proof shows without the tail
+     * @param tail the verified tail; null if the proof has none
      */
     public record Result(
             @Nullable ProvedRevision newest,
             byte @Nullable [] leaf,
             ProvedState page,
             @Nullable ProvedTail tail) {
-        /** The answer is the state after this many blocks. */
+        /** Returns the block count of the proved snapshot: the result is the key's state after this many blocks. */
         public long at() {
             return tail == null ? page.at() : tail.count().treeSize();
         }
 
-        /** The newest checkpoint of the proof. */
+        /**
+         * Returns the proof's newest checkpoint: that of the tail's count, or of the state proof if there is no tail.
+         */
         public Checkpoint checkpoint() {
             return tail == null ? page.checkpoint() : tail.count();
         }
     }
 
     /**
-     * Checks a proof against the caller's own question.
+     * Checks a proof against the caller's own query, and returns the key's newest revision.
      *
-     * @param question about the newest revision of a key, without {@link StateQuestion#at()}
-     * @param known the tail of this table and ledger that the request has named, or null
-     * @throws ProofException if the proof is not valid or does not answer this question
+     * @param question a query for the newest revision of one key, without {@link StateQuestion#at()}
+     * @param known the previously verified tail of this table and ledger that the request named, or null
+     * @throws ProofException if the proof is not valid or does not answer this query
      */
     public static Result verify(TailedProof proof, StateQuestion question, Keyring keys, @Nullable ProvedTail known)
             throws ProofException {
@@ -120,7 +123,10 @@ public final class TailVerifier {
         }
     }
 
-    /** The number of entries from the end of the root's confirmation to the end of the count's tree. */
+    /**
+     * Checks that the signed count covers the queried table from block {@code start} to the end of its own tree, and is
+     * recent enough. Returns the counted number of entries.
+     */
     private static long counted(Checkpoint signed, StateQuestion question, long start) throws ProofException {
         EntryCount count = EntryCount.in(signed);
         if (count == null || !count.table().equals(EntryCount.hashOf(question.table()))) {
@@ -144,7 +150,10 @@ public final class TailVerifier {
         return new ConsistencyProof(older.treeSize(), newer.treeSize(), path).proves(older.root(), newer.root());
     }
 
-    /** The entries that the caller has checked before count only in the same history. */
+    /**
+     * Returns the previously verified entries from block {@code start} on, by sequence. They are reused only if
+     * {@code path} proves that the new count extends their history; a null path reuses none.
+     */
     private static NavigableMap<Long, ProvedTail.Entry> knownEntries(
             @Nullable ProvedTail known, @Nullable List<Hash> path, Checkpoint count, long start) throws ProofException {
         NavigableMap<Long, ProvedTail.Entry> entries = new TreeMap<>();

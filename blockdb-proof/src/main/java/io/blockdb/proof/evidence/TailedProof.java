@@ -14,28 +14,35 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The proof of a key's newest entry that does not wait for a root (LEDGER.md, section The tail). An instance has the
- * right form, but {@link TailVerifier} checks whether it is valid. Members send these records to each other.
+ * A proof of a key's newest entry that need not wait for a new table root: a state proof under the latest root, plus
+ * the table's entries written since, called the <i>tail</i> (LEDGER.md, section The tail). An instance is only
+ * well-formed; use {@link TailVerifier} to check that it is valid. Cluster members also send these records to each
+ * other.
  *
- * @param page the proof under the table's last root
- * @param tail the table's entries since; null if the page alone is new enough
+ * @param page the state proof under the table's latest root
+ * @param tail the table's entries since that root; null if the page alone is recent enough
  */
 public record TailedProof(StateProof page, @Nullable Tail tail) {
-    /** The most entries that a tail has. */
+    /** The maximum number of entries in a tail. */
     public static final int ENTRIES_MAX = 256;
 
     /**
-     * The entries of a table after the blocks for which its root is confirmed.
+     * The entries of a table that follow the blocks for which its root is confirmed, with a signed count that shows
+     * that none is missing.
      *
-     * @param count the signed note with their {@link EntryCount}
-     * @param rootPath proves that the tree of the count continues that of the root's confirmation
-     * @param knownPath proves that it continues the tree of the caller's {@link Known} tail; null if that is not used
-     * @param receipts under the count, by ascending sequence. They leave out what the caller knows, except the key's
-     *     newest entry
+     * @param count the signed note whose extension line has the {@link EntryCount} of these entries
+     * @param rootPath the consistency proof from the checkpoint of the state proof to {@code count}
+     * @param knownPath the consistency proof from the caller's {@link Known} tail to {@code count}; null if the known
+     *     tail is not used
+     * @param receipts the entries' receipts under {@code count}, by ascending sequence. Entries in the caller's known
+     *     tail may be omitted, except the queried key's newest entry
      */
     public record Tail(
             String count, List<Hash> rootPath, @Nullable List<Hash> knownPath, List<Receipt> receipts) {
-        /** The same tail under a count with more signatures. */
+        /**
+         * Returns a copy of this tail in which the count and all receipts use {@code note}, which must be the same
+         * count with more signatures.
+         */
         public Tail signedAs(String note) {
             return new Tail(
                     note,
@@ -89,18 +96,19 @@ public record TailedProof(StateProof page, @Nullable Tail tail) {
     }
 
     /**
-     * The blocks of the tail that a caller has checked last.
+     * The range of blocks of the tail that a client has last verified and cached, so that the server can omit those
+     * receipts.
      *
-     * @param start the first block
-     * @param end the block after the last one
+     * @param start the height of the first block
+     * @param end the height after the last block
      */
     public record Known(long start, long end) {
-        /** Of a caller that has checked none. */
+        /** The empty range, for a client that has no cached tail. */
         public static final Known NOTHING = new Known(0, 0);
 
         private static final Pattern TEXT = Pattern.compile("([0-9]{1,16})\\.([0-9]{1,16})");
 
-        /** Parses {@link #toString}; null if the text has another form. */
+        /** Parses {@code START.END}, as {@link #toString} returns it. Returns null if the text has another form. */
         public static @Nullable Known parse(String text) {
             Matcher numbers = TEXT.matcher(text);
             return numbers.matches()
@@ -108,7 +116,7 @@ public record TailedProof(StateProof page, @Nullable Tail tail) {
                     : null;
         }
 
-        /** Whether the caller has the table's entries in a block. */
+        /** Returns whether the range contains the block at the given height. */
         public boolean has(long height) {
             return start <= height && height < end;
         }
@@ -120,10 +128,10 @@ public record TailedProof(StateProof page, @Nullable Tail tail) {
     }
 
     /**
-     * Parses the JSON form, strictly. Without a tail it is that of a {@link StateProof}.
+     * Parses a proof strictly. Without a tail, the JSON is that of a {@link StateProof}.
      *
-     * @param json UTF-8
-     * @throws MalformedException if the JSON has another form
+     * @param json the JSON text in UTF-8
+     * @throws MalformedException if the JSON is not a well-formed proof
      */
     public static TailedProof parse(byte[] json) throws MalformedException {
         JsonReader reader = JsonReader.of(json);
@@ -137,7 +145,7 @@ public record TailedProof(StateProof page, @Nullable Tail tail) {
         return new TailedProof(page, tail);
     }
 
-    /** Removes the values. */
+    /** Returns a copy of this proof without values and salts, in both the page and the tail. */
     public TailedProof withheld() {
         return new TailedProof(
                 page.withheld(),
@@ -150,12 +158,12 @@ public record TailedProof(StateProof page, @Nullable Tail tail) {
                                 tail.receipts.stream().map(Receipt::withheld).toList()));
     }
 
-    /** The JSON form: one object without white space. */
+    /** Returns the proof as one JSON object without white space. */
     public String toJson() {
         return JsonWriter.toText(this::write);
     }
 
-    /** Writes the JSON form in UTF-8, without holding it in memory. The stream stays open. */
+    /** Streams the proof as JSON in UTF-8, without holding the whole text in memory. Does not close the stream. */
     public void writeJson(OutputStream out) throws IOException {
         JsonWriter.write(out, this::write);
     }

@@ -15,26 +15,29 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The evidence that an author gets of its own batch or transaction (LEDGER.md, section Evidence of a write). An
- * instance has the right form, but {@link #verify} checks whether it is valid.
+ * The proof that a client receives for its own batch or transaction (LEDGER.md, section Evidence of a write). An
+ * instance is only well-formed; use {@link #verify} to check that it is valid.
  *
- * @param parts the batch with the receipt of its last entry; over shards, the parts of its bundle
- * @param request for a batch over shards, the receipt of its entry in {@code _requests}; otherwise null
- * @param salts one for each entry of all parts, in their order: empty if it has none, and null if its value is erased
+ * @param parts for a write to one ledger, the batch with the receipt of its last entry; for a cross-shard write, the
+ *     parts of its bundle
+ * @param request for a cross-shard batch, the receipt of its entry in {@code _requests}; otherwise null
+ * @param salts one salt for each entry of all parts, in their order: empty if the entry has no salt, and null if its
+ *     value is erased
  */
 public record WriteProof(List<Bundle.Part> parts, @Nullable Receipt request, List<byte @Nullable []> salts) {
 
-    /** Copies the lists. */
+    /** Creates a proof with immutable copies of the lists. */
     public WriteProof {
         parts = List.copyOf(parts);
         salts = Collections.<byte @Nullable []>unmodifiableList(new ArrayList<byte @Nullable []>(salts));
     }
 
     /**
-     * Parses the answer of a server. Fields that it does not know are ignored, except in parts and receipts.
+     * Parses the proof from the field {@code written} of a server's response. Unknown fields are ignored, except in
+     * parts and receipts.
      *
-     * @param json UTF-8
-     * @return null if the server says that it has no such write
+     * @param json the JSON text in UTF-8
+     * @return null if the response has no proof, as when the server has no such write
      */
     public static @Nullable WriteProof parse(byte[] json) throws MalformedException {
         return AttachedEvidence.parse(json).written();
@@ -61,7 +64,10 @@ public record WriteProof(List<Bundle.Part> parts, @Nullable Receipt request, Lis
         return new WriteProof(parts, request, JsonReader.required(salts, "salts"));
     }
 
-    /** Released clients refuse a part with {@code previous}. So that has a field of its own, with its path. */
+    /**
+     * Reads the field {@code start}, and returns a function that sets its {@code previous} entry and path in the first
+     * part. It is a separate field because older clients reject a part that has {@code previous}.
+     */
     private static UnaryOperator<Bundle.Part> readStart(JsonReader reader) throws MalformedException {
         byte[] previous = reader.field('{', "previous").bytes();
         List<Hash> path = reader.field(',', "path").hashes();
@@ -69,7 +75,10 @@ public record WriteProof(List<Bundle.Part> parts, @Nullable Receipt request, Lis
         return part -> new Bundle.Part(part.outcome(), previous, part.entries(), path);
     }
 
-    /** Whether a valid proof shows that the write has no entries before these. */
+    /**
+     * Returns whether the proof shows where the write begins, so that the server cannot have added earlier entries to
+     * it. Meaningful only for a valid proof.
+     */
     public boolean showsStart() {
         Bundle.Part home = parts.get(0);
         return home.previous() != null
@@ -85,9 +94,9 @@ public record WriteProof(List<Bundle.Part> parts, @Nullable Receipt request, Lis
     }
 
     /**
-     * Checks the evidence, and compares it with what was sent.
+     * Checks the proof, compares it with the writes that were sent, and returns their ledger positions.
      *
-     * @throws ProofException if it is not valid, is that of another request, or has other writes
+     * @throws ProofException if the proof is not valid, belongs to another request, or has other writes
      */
     public ProvedWrite verify(Keyring keys, SentWrites sent) throws ProofException {
         return WriteVerifier.verify(this, keys, sent);

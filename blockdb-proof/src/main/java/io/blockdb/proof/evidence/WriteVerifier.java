@@ -30,21 +30,31 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The steps of LEDGER.md, section Evidence of a write. An instance checks one proof. */
+/**
+ * Checks a {@link WriteProof} against the writes that the client sent, by the steps of LEDGER.md, section Evidence of a
+ * write. An instance checks one proof.
+ */
 final class WriteVerifier {
     private static final TableName REQUESTS = TableName.of("_requests");
     private static final TableName TRANSACTIONS = TableName.of("_tx");
 
-    /** The server turns a lifetime into an expiry before the block gets its time, and perhaps by another clock. */
+    /**
+     * How far an entry's expiry may differ from its block's timestamp plus the requested lifetime, in addition to the
+     * call's duration. The server computes the expiry before the block gets its timestamp, and possibly with another
+     * clock.
+     */
     private static final Duration LIFETIME_TOLERANCE = Duration.ofMinutes(1);
 
     private final SentWrites sent;
 
-    /** The last write of each key. */
-    private final Map<Key, Write> last = new LinkedHashMap<>();
+    /** The last write that the client sent for each key. */
+    private final Map<Key, Write> lastWrites = new LinkedHashMap<>();
 
-    /** The keys whose first write is a put. A transaction deletes only a key that is present. */
-    private final Set<Key> put = new HashSet<>();
+    /**
+     * The keys whose first sent write is a put. Only these may lack an entry, because a transaction's first write to a
+     * key can be a delete only if the key exists.
+     */
+    private final Set<Key> firstWrittenByPut = new HashSet<>();
 
     private record Key(TableName table, String bytes) {
         Key(TableName table, byte[] bytes) {
@@ -61,8 +71,8 @@ final class WriteVerifier {
         this.sent = sent;
         for (Write write : sent.writes()) {
             Key key = new Key(write.table(), write.key());
-            if (last.put(key, write) == null && write.value() != null) {
-                put.add(key);
+            if (lastWrites.put(key, write) == null && write.value() != null) {
+                firstWrittenByPut.add(key);
             }
         }
     }
@@ -79,7 +89,7 @@ final class WriteVerifier {
         }
         WriteVerifier verifier = new WriteVerifier(sent);
         verifier.checkFresh(closing);
-        return verifier.result(verifier.places(parts, proof.salts()), checkpoints);
+        return verifier.result(verifier.matchEntries(parts, proof.salts()), checkpoints);
     }
 
     private static List<ProvedTransaction.Part> parts(List<Bundle.Part> parts, Keyring keys) throws ProofException {
@@ -91,7 +101,10 @@ final class WriteVerifier {
         return List.of(BundleVerifier.verifyBatch(parts.get(0), keys));
     }
 
-    /** Whether this commits a transaction over shards, and so names the number and the digest of its entries. */
+    /**
+     * Returns whether the receipt is meant as the commit record of a cross-shard transaction, which states the number
+     * and digest of its entries: an entry of {@code _tx} other than a plain commit.
+     */
     static boolean isDecision(Receipt outcome) {
         return outcome.table().equals(TRANSACTIONS.toString()) && !BundleVerifier.isPlainCommit(outcome);
     }
@@ -105,7 +118,10 @@ final class WriteVerifier {
         return request;
     }
 
-    /** Without this, an earlier request with equal writes would pass. */
+    /**
+     * Checks that the closing entry has the client's random request or transaction id. Otherwise a server could replay
+     * the proof of an earlier request with equal writes.
+     */
     private void checkFresh(ProvedEntry closing) throws ProofException {
         String key = sent.transaction() ? sent.id() : closing.author() + '\0' + sent.id();
         require(
@@ -114,7 +130,7 @@ final class WriteVerifier {
                 "it does not belong to " + (sent.transaction() ? "transaction " : "request ") + sent.id());
     }
 
-    private Map<Key, Place> places(List<ProvedTransaction.Part> parts, List<byte @Nullable []> salts)
+    private Map<Key, Place> matchEntries(List<ProvedTransaction.Part> parts, List<byte @Nullable []> salts)
             throws ProofException {
         int count = parts.stream().mapToInt(part -> part.entries().size()).sum();
         require(salts.size() == count, "it has " + count + " entries, but " + salts.size() + " salts");
@@ -125,7 +141,7 @@ final class WriteVerifier {
             for (int i = 0; i < part.entries().size(); i++) {
                 EntryLeaf leaf = part.entries().get(i);
                 Key key = new Key(leaf.table(), leaf.key());
-                Write write = last.get(key);
+                Write write = lastWrites.get(key);
                 if (write == null || places.containsKey(key)) {
                     throw refusal("it has an entry of " + key + " that was not sent");
                 }
@@ -177,14 +193,17 @@ final class WriteVerifier {
         List<Place> entries = new ArrayList<>();
         List<Write> missing = new ArrayList<>();
         List<Write> missingDeletes = new ArrayList<>();
-        for (Map.Entry<Key, Write> write : last.entrySet()) {
+        for (Map.Entry<Key, Write> write : lastWrites.entrySet()) {
             Place place = places.get(write.getKey());
             if (place != null) {
                 entries.add(place);
                 continue;
             }
-            // A transaction writes nothing for an absent key that it has put and then deleted.
-            require(sent.transaction() && put.contains(write.getKey()), "it has no entry of " + write.getKey());
+            // A transaction writes no entry for a put that repeats a write-once value, or for an absent key that it
+            // puts and then deletes.
+            require(
+                    sent.transaction() && firstWrittenByPut.contains(write.getKey()),
+                    "it has no entry of " + write.getKey());
             (write.getValue().value() != null ? missing : missingDeletes).add(write.getValue());
         }
         return new ProvedWrite(entries, missing, checkpoints, missingDeletes);

@@ -1,9 +1,22 @@
 /**
- * The evidence with which a server answers verified calls, and its comparison with the question: which block is the
- * last one of a time, where the writes of a request are, and how many entries a table got in a period. LEDGER.md
- * defines it, in the sections Moment, Evidence of a write, and Count.
+ * The proofs that a server returns for verified reads and writes, and their checks against the client's own request.
+ * They build on the receipts and state proofs of {@link io.blockdb.proof}, and LEDGER.md specifies each in the section
+ * named here.
  *
- * <p>Everything here is pure. The caller connects the checkpoints of a result with those that it remembers.
+ * <ul>
+ *   <li>{@link io.blockdb.proof.evidence.WriteProof} proves that a batch or transaction wrote what the client sent
+ *       (Evidence of a write).
+ *   <li>{@link io.blockdb.proof.evidence.MomentProof} proves which block of each ledger is the last one at a given time
+ *       (Point in time).
+ *   <li>{@link io.blockdb.proof.evidence.TailedProof} proves a key's current value from the latest table root and the
+ *       entries written since (The tail).
+ *   <li>{@link io.blockdb.proof.evidence.EntryCount} and {@link io.blockdb.proof.evidence.Totals} state how many
+ *       entries a table received in a range of blocks. A count is only signed, whereas totals are stored in the ledger
+ *       (Count, Totals).
+ * </ul>
+ *
+ * <p>The checks use no I/O and no clock, and keep no state. The caller must therefore check that the checkpoints of a
+ * result are consistent with those that it already trusts.
  */
 @NullMarked
 package io.blockdb.proof.evidence;

@@ -24,8 +24,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys of all ledgers of a database, with their signers and their ends (LEDGER.md, section Key list). It is not
- * signed, and is handed over like a key. {@link #toString} returns its text.
+ * A key list: the public keys of all ledgers of a database, each with its signer and, if it is retired, the end of its
+ * validity (LEDGER.md, section Key list). The list is not signed, so it must be distributed over a trusted channel,
+ * like a public key. {@link #toString} returns its text:
  *
  * <pre>
  *   blockdb key list 1
@@ -35,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  *   key node2 VKEY
  * </pre>
  *
- * @param keys one or more, ledger by ledger
+ * @param keys one or more keys, grouped by ledger
  */
 public record KeyList(List<Key> keys) {
     private static final List<String> BEGINNING = List.of("blockdb", "key", "list");
@@ -45,16 +46,21 @@ public record KeyList(List<Key> keys) {
     private static final Pattern ROOT = Pattern.compile("[A-Za-z0-9+/]{42}[AEIMQUYcgkosw048]=");
 
     /**
-     * One line of the list.
+     * One key of the list, with its signer and validity.
      *
-     * @param signer a name of printable ASCII without spaces and commas. Its keys count once towards a threshold
+     * @param signer the signer's name, in printable ASCII without spaces and commas. All keys with the same name count
+     *     once towards a threshold
      * @param key the public key
-     * @param end null if the key is current
+     * @param end where the key's validity ends; null if the key is current
      */
     public record Key(
             String signer, VerifierKey key, @Nullable KeyEnd end) {}
 
-    /** @throws IllegalArgumentException if the keys violate a rule of the list */
+    /**
+     * Creates a key list, and validates it.
+     *
+     * @throws IllegalArgumentException if the keys violate a rule of LEDGER.md, section Key list
+     */
     public KeyList {
         keys = List.copyOf(keys);
         require(!keys.isEmpty(), "it has no key");
@@ -89,7 +95,10 @@ public record KeyList(List<Key> keys) {
         }
     }
 
-    /** Whether a text begins as a key list does. Otherwise it may have plain keys. */
+    /**
+     * Returns whether a text begins with {@code blockdb key list}, which distinguishes a key list from plain verifier
+     * keys.
+     */
     public static boolean isKeyList(String text) {
         List<String> words = SavedText.keys(text);
         return words.size() >= BEGINNING.size()
@@ -97,9 +106,9 @@ public record KeyList(List<Key> keys) {
     }
 
     /**
-     * Parses a list as it was saved. Only the order of its words matters, so its lines may be wrapped or joined.
+     * Parses a saved key list. Only the order of its words matters, so its lines may be wrapped or joined.
      *
-     * @throws MalformedException if the text is anything else
+     * @throws MalformedException if the text is not a valid key list
      */
     public static KeyList parse(String text) throws MalformedException {
         Deque<String> words = new ArrayDeque<>(SavedText.keys(text));
@@ -160,10 +169,11 @@ public record KeyList(List<Key> keys) {
     }
 
     /**
-     * The verifiers of all ledgers. They accept only current keys; {@link Keyring#forThePast} adds the retired ones.
+     * Creates the keyring for all ledgers of this list. It accepts only current keys; {@link Keyring#forThePast} adds
+     * the retired ones.
      *
-     * @param threshold how many names must have signed a checkpoint, in every ledger
-     * @throws IllegalArgumentException if a ledger has fewer names
+     * @param threshold how many distinct signers must have signed a checkpoint; the same for every ledger
+     * @throws IllegalArgumentException if a ledger has fewer signers than the threshold
      */
     public Keyring keyring(int threshold) {
         Map<String, List<VerifierKey>> signers = new LinkedHashMap<>();

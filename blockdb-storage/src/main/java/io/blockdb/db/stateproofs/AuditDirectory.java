@@ -15,17 +15,17 @@ import java.util.HexFormat;
 import java.util.Locale;
 
 /**
- * The temporary directory in which verify builds runs, and the room that it may take there. Runs have keys and hashes
- * of entries, but no values.
+ * The temporary directory in which {@code verify} rebuilds the sorted runs of proved tables, with a limit on the disk
+ * space that they may use. Runs contain keys and entry hashes, but no values.
  *
- * <p>A database that is open for writing uses {@code index/}, because the system's directory is often small. The next
- * open deletes what a crash has left there. A reader changes no byte of the database, so it uses the system's
- * directory.
+ * <p>Unless the caller names a directory, a writable database uses {@code index/}, because the system's temporary
+ * directory is often small. The next open deletes whatever a crash has left there. A read-only database must not modify
+ * its directory, and so uses the system's.
  *
- * <p>Threading: {@link #room} from any thread, the rest from one.
+ * <p>Threading: any thread may call {@link #room}. The other methods are confined to one thread.
  */
 final class AuditDirectory implements Closeable {
-    /** Room for what is written between two measurements of the free space. */
+    /** Additional free space, in bytes, for what the database writes between two measurements. */
     private static final long MARGIN = 64 << 20;
 
     private final LedgerState state;
@@ -34,10 +34,10 @@ final class AuditDirectory implements Closeable {
     private final FileSystem files;
     private final Path path;
 
-    /** Whether this process writes to the database. */
-    private final boolean besideWrites;
+    /** Whether this process has the database open for writing. */
+    private final boolean writable;
 
-    /** Whether a run has asked for a file. */
+    /** Whether a run has needed a file, as shown by a call of {@link #room}. */
     private volatile boolean used;
 
     AuditDirectory(LedgerState state, DataDirectory directory, Options options, VerifyScope scope) {
@@ -52,16 +52,16 @@ final class AuditDirectory implements Closeable {
         byte[] name = new byte[16];
         options.environment().randomness().fill(name);
         this.path = parent.resolve(RunDirectories.TEMPORARY + HexFormat.of().formatHex(name));
-        this.besideWrites = !options.readOnly();
+        this.writable = !options.readOnly();
     }
 
     RunFiles filesOf(TableName table) {
         return RunFiles.temporary(files, path, table);
     }
 
-    /** The number of bytes that must stay free. */
-    private long keptFree() {
-        return besideWrites
+    /** Returns the number of bytes that must stay free on the disk. */
+    private long reservedBytes() {
+        return writable
                 ? Math.max(
                                 scope.keptFree(),
                                 options.diskReserve() + state.index().unflushedBytes())
@@ -69,20 +69,23 @@ final class AuditDirectory implements Closeable {
                 : scope.keptFree();
     }
 
-    /** How many more bytes the runs may take. */
+    /** Returns how many more bytes of disk space the temporary runs may use. */
     long room() throws IOException {
         used = true;
-        return Math.max(0, files.usableSpace(path) - keptFree());
+        return Math.max(0, files.usableSpace(path) - reservedBytes());
     }
 
-    /** Throws if others need the room that the runs take. */
+    /**
+     * Throws a {@link DiskFullException} if temporary runs are on disk and the free space has fallen to the amount that
+     * must stay free.
+     */
     void checkRoom() throws IOException {
         if (used && room() == 0) {
             throw new DiskFullException(path + " has no room left");
         }
     }
 
-    /** Says why the verification has ended, and what to do. */
+    /** Wraps a full-disk failure in an exception that explains why verification stopped, and what to do. */
     DiskFullException stopped(DiskFullException cause) {
         DiskFullException stopped = new DiskFullException(String.format(
                 Locale.ROOT,
@@ -90,7 +93,7 @@ final class AuditDirectory implements Closeable {
                         + " %,d bytes must stay free. Free some space, or run 'blockdb-cli -d DIR verify --temp-dir"
                         + " OTHER' with a larger disk",
                 path.getParent(),
-                keptFree()));
+                reservedBytes()));
         stopped.initCause(cause);
         return stopped;
     }

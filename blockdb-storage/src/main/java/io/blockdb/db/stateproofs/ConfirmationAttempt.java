@@ -3,14 +3,19 @@ package io.blockdb.db.stateproofs;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** How one attempt of a request to get a confirmed root ends. */
+/**
+ * The outcome of one attempt by a proof request to obtain a signed confirmation of a sufficiently recent table root.
+ */
 sealed interface ConfirmationAttempt {
-    /** The caller releases the runs of the prover. */
+    /** The attempt succeeded. The caller must release the prover's runs. */
     record Confirmed(PageProver prover) implements ConfirmationAttempt {}
 
-    /** The table needs a new root, which may follow the one with this sequence only after a pause. */
+    /**
+     * The table needs a new root, but the rate limit allows one only {@code pauseNanos} from now. {@code rootSequence}
+     * is the sequence of the table's newest entry in {@code _state}.
+     */
     record TooEarly(long rootSequence, long pauseNanos) implements ConfirmationAttempt {
-        /** An interrupt neither ends the pause nor is lost. */
+        /** Sleeps for the pause. An interrupt does not end it, and the interrupt flag is preserved. */
         void await() {
             new CompletableFuture<Boolean>()
                     .completeOnTimeout(true, pauseNanos, TimeUnit.NANOSECONDS)
@@ -18,6 +23,6 @@ sealed interface ConfirmationAttempt {
         }
     }
 
-    /** Another member's root has come first, and is too old for the request. */
+    /** Another member committed a root first, and that root is too old for the request. The caller retries. */
     record Overtaken() implements ConfirmationAttempt {}
 }

@@ -7,22 +7,30 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 
-/** Hashes many {@link RecordGroup}s together, level by level, so that a check can use vectorised hashing. */
+/**
+ * Computes the Merkle roots of many {@link RecordGroup}s together, one tree level at a time, so that verification can
+ * use SIMD hashing.
+ */
 final class GroupHashes {
-    // The prefixes of LEDGER.md, as in StateTree.
+    // The domain-separation prefixes of docs/internals/LEDGER.md. They must match those in StateTree.
     private static final byte RECORD = 2;
     private static final byte NODE = 3;
 
     private static final int LENGTH = Hash.LENGTH;
 
-    /** The hash of each subtree has replaced that of its first record. */
+    /**
+     * One hash slot per record. The tree is reduced in place, so the slot of a group's first record ends up holding the
+     * group's root.
+     */
     private final byte[] hashes;
 
     private final long sum;
 
     /**
-     * @param records sorted, and beginning with a group
-     * @param vectorised whether {@link HashBatch#vectorised} is allowed
+     * Hashes the records and their groups.
+     *
+     * @param records sorted by position, and starting at a group boundary
+     * @param vectorised whether {@link HashBatch#vectorised} may be used
      */
     GroupHashes(List<Leaf> records, boolean vectorised) {
         try (HashBatch batch = batch(records, vectorised)) {
@@ -48,17 +56,20 @@ final class GroupHashes {
         batch.flush();
     }
 
-    /** The hash of the group that begins with this record. */
+    /** Returns the Merkle root of the group that begins at the record with this index. */
     byte[] root(int firstRecord) {
         return Arrays.copyOfRange(hashes, firstRecord * LENGTH, (firstRecord + 1) * LENGTH);
     }
 
-    /** What the records add to the sum of their run. The sum does not depend on the order, so a merge keeps it. */
+    /**
+     * Returns the records' checksum: the sum of the first 8 bytes of their hashes. It does not depend on their order,
+     * so a merged run must have the sum of its inputs.
+     */
     long sum() {
         return sum;
     }
 
-    /** As {@link #sum}, for any number of unsorted records. */
+    /** Returns the checksum that {@link #sum} describes, for any number of records in any order. */
     static long sumOf(List<Leaf> records, boolean vectorised) {
         long total = 0;
         for (int from = 0; from < records.size(); from += RunWriter.PENDING_MAX) {

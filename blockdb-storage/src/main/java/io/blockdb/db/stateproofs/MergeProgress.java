@@ -9,36 +9,45 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Tells how late the large merges of a table are. A large run is due a sixteenth of its size after its last entry, and
- * there is no later root without it. A merge can take minutes. So writers must use up that sixteenth no faster than the
- * merge proceeds.
+ * Estimates how far a proved table's large merges lag behind its writers, for backpressure. A large run becomes due
+ * once the table has grown by a further sixteenth of the run's size, and no later root can be computed without it. A
+ * merge can take minutes, so writers must not use up that sixteenth faster than the merge progresses.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class MergeProgress {
-    /** The speed of merging is known after this many records. */
+    /** The number of records that must have been merged before the measured speed is used. */
     private static final long MEASURED_RECORDS = 50_000;
 
     /**
-     * The speed is an average over about this many records of all merges. The estimate is multiplied by the size of the
-     * largest run, so one short merge that waited for a core or a sync would otherwise stall the writers.
+     * The speed is a moving average over about this many records, across merges. It is extrapolated to the largest run,
+     * so without averaging, one short merge that waited for a CPU or an fsync would stall the writers.
      */
     private static final double AVERAGED_RECORDS = 500_000;
 
-    /** The merges that have begun, until their runs are in use. */
+    /** The large merges that have started, by the span of their run. Each stays until its run is due. */
     private final Map<Span, Merge> merges = new HashMap<>();
 
     private double recentRecords;
     private double recentSeconds;
 
-    /** @param done from 0 to 1 */
+    /**
+     * The last progress report of a merge.
+     *
+     * @param progressAt the time of the report, in seconds of {@link #now}
+     * @param done the completed fraction, from 0 to 1
+     */
     private record Merge(double progressAt, double done) {}
 
+    /** Returns the number of table entries at which the merge schedule starts to use the large run with this span. */
     static long dueAt(Span span) {
         return span.end() + span.size() / 16;
     }
 
-    /** For each size of large runs, the newest span that a table with this many entries has completed. */
+    /**
+     * Returns, for each run size above {@link RunMerger#LARGE}, the newest span of that size whose entries all exist in
+     * a table with this many entries.
+     */
     static List<Span> newestSpans(long entries) {
         List<Span> spans = new ArrayList<>();
         for (long size = 2L * RunMerger.LARGE; size <= entries; size *= 2) {
@@ -52,7 +61,10 @@ final class MergeProgress {
         return Duty.MACHINE.nanos() / 1e9;
     }
 
-    /** Records which part of a merge is done: 0 when it begins, and 1 when it has ended, also with a failure. */
+    /**
+     * Records the completed fraction of a merge: 0 when it starts, and 1 when it has ended, even with a failure. Small
+     * merges are ignored.
+     */
     synchronized void report(Span span, double done, double now) {
         if (span.size() >= RunMerger.LARGE) {
             Merge before = merges.put(span, new Merge(now, done));
@@ -65,16 +77,17 @@ final class MergeProgress {
         }
     }
 
-    /** Forgets the merges whose runs a table with this many entries uses. */
+    /** Forgets the merges whose runs are already due in a table with this many entries. */
     synchronized void forgetDue(long entries) {
         merges.keySet().removeIf(span -> dueAt(span) <= entries);
     }
 
     /**
-     * By how many seconds of work the merges are behind the writers.
+     * Returns the seconds of merge work that are needed to catch up with the writers; 0 while the speed is unknown. A
+     * merge that hangs does not count.
      *
      * @param merged the number of the table's entries in its newest runs
-     * @param written about how many it has in the ledger
+     * @param written the estimated number of the table's entries in the ledger
      */
     synchronized double lateSeconds(long merged, long written, double now) {
         double records = 0;

@@ -19,19 +19,24 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes one page of a proof from a confirmed root. It checks the page as its holder will.
+ * Builds pages of state proofs from a table root that a signed checkpoint confirms. Each page is verified as a client
+ * would verify it before it is returned.
  *
- * @param runSet the runs of the root
- * @param receipt of the root's entry, under {@code checkpoint}
- * @param checkpoint has the confirmation
- * @param blocks the number of blocks that the confirmation names
+ * @param runSet the sorted runs from which the root was computed
+ * @param receipt the receipt of the root's entry in {@code _state}, under {@code checkpoint}
+ * @param checkpoint the checkpoint whose extension line confirms the root
+ * @param blocks the block count up to which the confirmation asserts that the table is unchanged
  */
 record PageProver(RunSet runSet, Receipt receipt, Checkpoint checkpoint, long blocks) {
-    /** A page ends before the entry that would exceed this, but it has at least one. */
+    /** The size limit for the entries of a page, in bytes. A page exceeds it only if its first entry does. */
     private static final int PAGE_BYTES = 1 << 20;
 
-    /** @param limit the most keys of a list, deleted ones included, or the most revisions of a history */
-    StateProof prove(StateQuestion question, int limit, ReceiptFactory.Entries ledger) throws IOException {
+    /**
+     * Builds and verifies the proof for one page of a query's result.
+     *
+     * @param limit the maximum number of keys in a range, including deleted ones, or of revisions in a history
+     */
+    StateProof prove(StateQuestion question, int limit, ReceiptFactory.Entries entryLoader) throws IOException {
         long at = question.at().orElse(blocks);
         byte[] next = question.kind() == StateQuestion.Kind.KEY ? null : pageEnd(question, limit, at);
         StateSearch search = new StateSearch(question, next, at);
@@ -41,7 +46,8 @@ record PageProver(RunSet runSet, Receipt receipt, Checkpoint checkpoint, long bl
         for (Map.Entry<byte[], byte[]> found : search.found().entrySet()) {
             byte[] position = found.getKey();
             byte[] key = question.isAboutOneKey() ? question.key() : keyOf(StateTree.labelOf(position));
-            StateProof.Entry entry = ledger.at(question.table(), key, sequenceOf(position), Hash.of(found.getValue()));
+            StateProof.Entry entry =
+                    entryLoader.at(question.table(), key, sequenceOf(position), Hash.of(found.getValue()));
             byte[] value = entry.value();
             bytes += entry.leaf().length + (value == null ? 0 : value.length);
             if (bytes > PAGE_BYTES && !entries.isEmpty()) {
@@ -60,7 +66,10 @@ record PageProver(RunSet runSet, Receipt receipt, Checkpoint checkpoint, long bl
         return proof;
     }
 
-    /** The ledger is read at this sequence before the proof is verified, so it must at least exist. */
+    /**
+     * Returns the sequence in a record's position, after a range check. The ledger is read at that sequence before the
+     * proof is verified, so a corrupt run must not lead outside it.
+     */
     private long sequenceOf(byte[] position) throws CorruptRunException {
         long sequence = StateTree.sequenceOf(position);
         long end = runSet.point().entries();
@@ -70,7 +79,10 @@ record PageProver(RunSet runSet, Receipt receipt, Checkpoint checkpoint, long bl
         return sequence;
     }
 
-    /** The inverse of {@link StateTree#label}. Returns null for a long key, of which the label has only the start. */
+    /**
+     * Decodes the key from a label, as the inverse of {@link StateTree#label}. Returns null for a long key, whose label
+     * contains only a prefix and a hash.
+     */
     private static byte @Nullable [] keyOf(byte[] label) {
         if (label.length > StateTree.ESCAPED_MAX) {
             return null;
@@ -95,7 +107,10 @@ record PageProver(RunSet runSet, Receipt receipt, Checkpoint checkpoint, long bl
         return question.wantsEveryRevision() ? position : StateTree.labelOf(position);
     }
 
-    /** Where the next page begins, or null if this is the last one. */
+    /**
+     * Returns the position at which the next page begins, after {@code limit} keys or revisions; null if this is the
+     * last page.
+     */
     private byte @Nullable [] pageEnd(StateQuestion question, int limit, long at) throws IOException {
         boolean history = question.kind() == StateQuestion.Kind.HISTORY;
         List<RunReader> readers = runSet.runs().stream().map(RunReader::ofParts).toList();

@@ -16,20 +16,21 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Up to {@link #SIZE} neighbouring records of a run. They form a subtree whose forks are computed and not stored.
+ * Up to {@link #SIZE} adjacent records of a sorted run. They form a Merkle subtree whose inner nodes are not stored,
+ * but computed on demand.
  *
- * <p>Threading: one thread.
+ * <p>Threading: not thread-safe.
  */
 final class RecordGroup {
-    /** A power of two, so that every group is a subtree of its run. */
+    /** The number of records in a full group. It is a power of two, so that every group is a subtree of its run. */
     static final int SIZE = 32;
 
     /** Nodes are numbered as in a binary heap: the root is 1, and the children of node n are 2n and 2n + 1. */
     private static final int ROOT = 1;
 
     /**
-     * {@link #upperHashes} has the three levels below the root. In a full group, those are the subtrees of 16, 8 and 4
-     * records.
+     * The first node number in {@link #upperHashes}, which holds the three levels below the root. In a full group,
+     * those are the subtrees of 16, 8 and 4 records.
      */
     private static final int UPPER_FIRST = 2;
 
@@ -53,7 +54,10 @@ final class RecordGroup {
         return hashes[index];
     }
 
-    /** Each record: u8 bytes shared with the previous position, u8 length of the rest, the rest, entry hash. */
+    /**
+     * Serialises records with prefix compression. Each consists of the length of the prefix shared with the previous
+     * position (u8), the length of the remainder (u8), the remainder, and the entry hash.
+     */
     static void encode(List<Leaf> records, ByteWriter out) {
         byte[] previous = {};
         for (Leaf record : records) {
@@ -86,8 +90,8 @@ final class RecordGroup {
     }
 
     /**
-     * The hashes of the largest subtrees. With them, the search for one key computes 4 hashes in this group instead of
-     * 57.
+     * Computes the hashes of the three tree levels below the group's root. Once they are cached, a search for one key
+     * computes 4 hashes in this group instead of 57.
      */
     byte[] upperHashes() {
         byte[] upper = new byte[(UPPER_END - UPPER_FIRST) * Hash.LENGTH];
@@ -95,7 +99,11 @@ final class RecordGroup {
         return upper;
     }
 
-    /** @param upper receives the upper hashes that are computed on the way, unless it is null */
+    /**
+     * Computes the hash of the subtree over the records {@code from} (inclusive) to {@code to} (exclusive).
+     *
+     * @param upper if not null, receives the {@link #upperHashes} that are computed along the way
+     */
     private byte[] subtreeHash(int node, int from, int to, byte @Nullable [] upper) {
         int middle = middle(from, to);
         byte[] hash = to - from == 1
@@ -123,7 +131,12 @@ final class RecordGroup {
                 records.get(middle - 1).position(), records.get(middle).position());
     }
 
-    /** @param upper supplies {@link #upperHashes}. A list that shows every record of the group never asks for them */
+    /**
+     * Returns this group as a searchable Merkle tree.
+     *
+     * @param upper supplies {@link #upperHashes}. It is not called by a range query that includes every record of the
+     *     group
+     */
     Tree tree(Supplier<byte[]> upper) {
         return new Part(this, upper, ROOT, 0, records.size());
     }

@@ -6,8 +6,9 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Sorts records by their positions. Comparing two records misses the processor's cache. So it first sorts numbers that
- * hold the first distinguishing bytes and the index of each record, and then compares only records that begin alike.
+ * Sorts the records of a run by position, using abbreviated keys to avoid the CPU cache misses of comparing byte
+ * arrays. It first sorts longs that hold each record's index and its first bytes after the common prefix. It then
+ * compares full positions only to break ties.
  */
 final class RecordSorter {
     static final Comparator<Leaf> BY_POSITION = (a, b) -> Arrays.compareUnsigned(a.position(), b.position());
@@ -18,7 +19,7 @@ final class RecordSorter {
         int shared = sharedLength(records);
         long indexMask = 2L * Integer.highestOneBit(records.size()) - 1;
         long[] numbers = new long[records.size()];
-        Arrays.setAll(numbers, i -> (number(records.get(i).position(), shared) & ~indexMask) | i);
+        Arrays.setAll(numbers, i -> (abbreviatedKey(records.get(i).position(), shared) & ~indexMask) | i);
         Arrays.sort(numbers);
         Leaf[] sorted = new Leaf[numbers.length];
         int begin = 0;
@@ -35,7 +36,7 @@ final class RecordSorter {
         return Arrays.asList(sorted);
     }
 
-    /** How many bytes at the beginning all positions have in common. */
+    /** Returns the length of the prefix that all the records' positions have in common, in bytes. */
     private static int sharedLength(List<Leaf> records) {
         int shared = records.isEmpty() ? 0 : records.get(0).position().length;
         for (int i = 1; i < records.size() && shared > 0; i++) {
@@ -46,8 +47,11 @@ final class RecordSorter {
         return shared;
     }
 
-    /** Eight bytes of a position, as a signed number with the same order. */
-    private static long number(byte[] position, int from) {
+    /**
+     * Returns eight bytes of a position, starting at {@code from} and padded with zeros, as a signed long that sorts in
+     * the same order.
+     */
+    private static long abbreviatedKey(byte[] position, int from) {
         long number = 0;
         for (int i = from; i < from + Long.BYTES; i++) {
             number = number << Byte.SIZE | (i < position.length ? position[i] & 0xff : 0);

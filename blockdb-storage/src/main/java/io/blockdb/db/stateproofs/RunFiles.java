@@ -26,15 +26,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The directory with the runs of one table. Its file {@code RUNS} says which runs an open continues with:
- *
+ * Manages the directory with the sorted runs of one proved table. Its manifest, the file {@code RUNS}, lists the runs
+ * from which the next open resumes:
  * <pre>
  *   "BDBR" | u8 version 1 | table | i64 blocks | hash of the last block | i64 changedAt | varint runs
  *   for each run: {@link SortedRun.Head} | name of its file, or empty | its bytes if it has no file
- *   CRC32C of all before
+ *   CRC32C of all preceding bytes
  * </pre>
  *
- * <p>Threading: {@link #newFile} from any thread, the rest from one at a time.
+ * <p>Threading: any thread may call {@link #newFile} and {@link #create}. The other methods need external
+ * synchronisation.
  */
 final class RunFiles {
     private static final Logger LOG = LoggerFactory.getLogger(RunFiles.class);
@@ -48,15 +49,15 @@ final class RunFiles {
     private final FileSystem files;
     private final Path directory;
     private final TableName table;
-    private final boolean hidden;
+    private final boolean ownerOnly;
     private final AtomicLong numbers = new AtomicLong();
 
     RunFiles(FileSystem files, Path parent, TableName table) {
         this(files, parent, table, false);
     }
 
-    private RunFiles(FileSystem files, Path parent, TableName table, boolean hidden) {
-        this.hidden = hidden;
+    private RunFiles(FileSystem files, Path parent, TableName table, boolean ownerOnly) {
+        this.ownerOnly = ownerOnly;
         this.files = files;
         this.directory = parent.resolve(RunDirectories.nameOf(table));
         this.table = table;
@@ -66,17 +67,20 @@ final class RunFiles {
         return files;
     }
 
-    /** Runs in a directory that other users share. They must not read the keys. */
+    /**
+     * Creates an instance for temporary runs. Their files are readable only by their owner, because they contain keys
+     * and the directory may be shared with other users.
+     */
     static RunFiles temporary(FileSystem files, Path parent, TableName table) {
         return new RunFiles(files, parent, table, true);
     }
 
-    /** Creates a file that {@link #newFile} has named. */
+    /** Creates the run file at a path that {@link #newFile} returned. */
     WritableFile create(Path path) throws IOException {
-        return hidden ? files.createPrivate(path) : files.create(path);
+        return ownerOnly ? files.createPrivate(path) : files.create(path);
     }
 
-    /** A name that no file has. */
+    /** Returns an unused path for a run file, creating the directory if necessary. */
     Path newFile() throws IOException {
         files.createDirectories(directory);
         Path path;
@@ -86,7 +90,10 @@ final class RunFiles {
         return path;
     }
 
-    /** Makes a set of runs the one that the next open finds. Its files must be synced. */
+    /**
+     * Atomically replaces {@code RUNS}, so that the next open resumes from these runs. Their files must be synced
+     * already.
+     */
     void save(RunSet runSet) throws IOException {
         ByteWriter out = new ByteWriter(4096);
         out.i32(MAGIC).u8(VERSION).text(table.toString());
@@ -105,11 +112,12 @@ final class RunFiles {
     }
 
     /**
-     * The saved runs. Null if there are none, or if the ledger does not have their blocks.
+     * Opens the runs that {@code RUNS} lists. Returns null if there is no such file, or if the ledger does not contain
+     * the blocks from which they were built.
      *
-     * @param blocks the number of blocks that readers see
-     * @param owned whether the last user of a run deletes its file. If so, runs that were saved in memory and no longer
-     *     fit there get files
+     * @param blocks the number of blocks that are visible to readers
+     * @param owned whether the caller owns the directory. If so, a run's file is deleted when its last reference is
+     *     released, and runs stored inline in {@code RUNS} get files if they no longer fit in memory
      */
     @Nullable
     RunSet load(Ledger ledger, long blocks, boolean owned) throws IOException {
@@ -173,7 +181,10 @@ final class RunFiles {
         }
     }
 
-    /** Checks what readers of the runs rely on. A name must not lead to another file, because that would be deleted. */
+    /**
+     * Validates the content of {@code RUNS}: the spans are contiguous, and the offsets and lengths are possible. File
+     * names are checked too, because a forged name could get an unrelated file deleted.
+     */
     private static void requireConsistent(List<SortedRun.Head> heads, List<String> names, List<byte[]> contents)
             throws CorruptRunException {
         long entries = 0;
@@ -193,7 +204,10 @@ final class RunFiles {
         }
     }
 
-    /** Writes a run to a new, synced file. Returns null if that fails; {@link #deleteAllBut} removes the remains. */
+    /**
+     * Writes an in-memory run to a new file, and syncs it. Returns null if that fails; {@link #deleteAllBut} later
+     * removes the partial file.
+     */
     private @Nullable SortedRun spill(SortedRun.Head head, byte[] content) {
         try {
             Path path = newFile();
@@ -227,16 +241,17 @@ final class RunFiles {
         }
     }
 
-    /** How verify reports corruption of a table's runs. */
-    static Failure failure(TableName table, CorruptRunException damage) {
+    /** Converts corruption of a table's runs to the failure that {@code verify} reports. */
+    static Failure failure(TableName table, CorruptRunException corruption) {
         return new Failure(
-                "index/" + RunDirectories.nameOf(table) + "/" + (damage.file().isEmpty() ? NAME : damage.file()),
-                damage.offset(),
+                "index/" + RunDirectories.nameOf(table) + "/"
+                        + (corruption.file().isEmpty() ? NAME : corruption.file()),
+                corruption.offset(),
                 -1,
-                "the runs of proved table '" + table + "' must be built again: " + damage.getMessage());
+                "the runs of proved table '" + table + "' must be built again: " + corruption.getMessage());
     }
 
-    /** Deletes the files that the saved set does not name. Without a set it deletes the directory. */
+    /** Deletes the files that do not belong to the {@code saved} runs. If that is null, deletes the whole directory. */
     void deleteAllBut(@Nullable RunSet saved) throws IOException {
         if (saved == null) {
             RunDirectories.delete(files, directory);
@@ -250,7 +265,7 @@ final class RunFiles {
         }
     }
 
-    /** Makes the next open build the runs again. */
+    /** Deletes {@code RUNS}, so that the next open rebuilds the runs from the ledger. */
     void forget() throws IOException {
         if (files.exists(directory.resolve(NAME))) {
             files.delete(directory.resolve(NAME));

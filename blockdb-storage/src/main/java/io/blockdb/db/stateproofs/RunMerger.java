@@ -23,43 +23,44 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes the runs that the schedule asks for. It only merges: it looks up no key, and changes no run. A false root stays
- * in the ledger for ever, so each new run is read back, hashed again, and compared with the sum of its inputs.
+ * Builds the sorted runs that the merge schedule ({@link StateTree#schedule}) prescribes, by k-way merges of existing
+ * runs and new records. It never looks up a key or modifies a run. A wrong root would stay in the ledger for ever, so
+ * each new run is read back and rehashed, and its checksum is compared with the sum of its inputs.
  *
- * <p>Threading: one thread at a time. Large merges begin early, each in a thread of its own. {@link #stop} may be
- * called from any thread.
+ * <p>Threading: one thread at a time. Large merges start before they are due, each in its own thread. Any thread may
+ * call {@link #stop}.
  */
 final class RunMerger {
     private static final Logger LOG = LoggerFactory.getLogger(RunMerger.class);
 
-    /** Runs of this size and more always have a file. */
+    /** The number of entries from which a run is large. A large run is always stored in a file. */
     static final int LARGE = 65_536;
 
-    /** About the bytes of a record besides its position. */
+    /** The approximate stored size of a record without its position, in bytes. */
     private static final int RECORD_BYTES = 38;
 
-    /** A merge measures the free space again after this many bytes. */
-    private static final long ROOM_CHECK_BYTES = 1 << 20;
+    /** A merge rechecks the free disk space each time it has written this many bytes. */
+    private static final long SPACE_CHECK_BYTES = 1 << 20;
 
     private final RunFiles files;
     private final LongSupplier memoryBytes;
     private final SpaceLimit freeSpace;
     private final boolean tentative;
 
-    /** Merges that have begun before they are due. The result is null if one has failed. */
+    /** The background merges that started before their run was due, by span. A failed merge completes with null. */
     private final Map<Span, CompletableFuture<@Nullable SortedRun>> earlyMerges = new HashMap<>();
 
     private final MergeProgress progress = new MergeProgress();
 
     private volatile boolean stopped;
 
-    /** Tells how many bytes may be written. */
+    /** Supplies the number of bytes of disk space that merges may still use. */
     @FunctionalInterface
     interface SpaceLimit {
         long bytes() throws IOException;
     }
 
-    /** Gives sorted records, and then null. */
+    /** A merge input. It yields records in ascending order of position, and then null. */
     @FunctionalInterface
     private interface Source {
         @Nullable
@@ -67,7 +68,9 @@ final class RunMerger {
     }
 
     /**
-     * @param memoryBytes a larger run gets a file
+     * Creates a merger for the runs of one table.
+     *
+     * @param memoryBytes supplies the size of the largest run that may stay in memory
      * @param tentative skips the read-back and allows vectorised hashing. Only for a caller that compares the runs with
      *     known roots, discards them, and repeats its work without this flag before it reports a mismatch
      */
@@ -79,10 +82,11 @@ final class RunMerger {
     }
 
     /**
-     * The runs of a table after more entries. The caller releases them, and still holds the old ones.
+     * Returns the runs that the schedule prescribes after more entries are appended to a table. The caller must release
+     * them, and keeps its references to the old runs.
      *
-     * @param added the records of the next entries, in the order of the ledger
-     * @param reusable other runs of this table, which need not be made again
+     * @param added the records of the new entries, in ledger order
+     * @param reusable other runs of this table, which are reused if their span matches
      */
     List<SortedRun> grow(RunSet old, List<Leaf> added, List<SortedRun> reusable) throws IOException {
         long entries = old.entries() + added.size();
@@ -93,8 +97,9 @@ final class RunMerger {
     }
 
     /**
-     * Like {@link #grow}, but makes no run of more than {@link #LARGE} entries. The result does not follow the schedule
-     * until it has grown again. That merges many runs at once, so each record is hashed less often.
+     * Adds entries like {@link #grow}, but builds no run of more than {@link #LARGE} entries. The result does not
+     * follow the schedule until the next {@code grow}. That call merges many runs at once, so each record is hashed
+     * less often.
      */
     List<SortedRun> append(RunSet old, List<Leaf> added, List<SortedRun> reusable) throws IOException {
         long entries = old.entries() + added.size();
@@ -118,7 +123,7 @@ final class RunMerger {
             for (Span span : spans) {
                 SortedRun run = existing(span, old.runs());
                 run = run != null ? run : existing(span, reusable);
-                run = run != null ? run : finished(span);
+                run = run != null ? run : awaitEarlyMerge(span);
                 if (run == null) {
                     int from = (int) Math.max(0, span.first() - before);
                     int to = (int) Math.max(0, span.end() - before);
@@ -147,15 +152,18 @@ final class RunMerger {
                 .toList();
     }
 
-    private @Nullable SortedRun finished(Span span) {
+    private @Nullable SortedRun awaitEarlyMerge(Span span) {
         CompletableFuture<@Nullable SortedRun> merge = earlyMerges.remove(span);
         return merge == null ? null : merge.join();
     }
 
-    /** A large run is due a sixteenth of its size after its last entry. Its merge has that much time. */
+    /**
+     * Starts a background merge for each large run whose entries all exist, but which is not due yet. A run is due once
+     * the table has grown by a further sixteenth of the run's size.
+     */
     private void beginEarly(List<SortedRun> runs, long entries) {
         earlyMerges.entrySet().removeIf(merge -> {
-            // A long step can pass a run without ever needing it.
+            // If many entries are added at once, the schedule can skip a run that was merged early. Discard it.
             boolean passed = MergeProgress.dueAt(merge.getKey()) <= entries
                     && merge.getValue().isDone();
             if (passed) {
@@ -176,7 +184,10 @@ final class RunMerger {
         }
     }
 
-    /** As {@link MergeProgress#lateSeconds}. Any thread may ask. */
+    /**
+     * Returns the seconds of work by which the large merges lag behind the writers ({@link MergeProgress#lateSeconds}).
+     * Thread-safe.
+     */
     double lateSeconds(long merged, long written) {
         return progress.lateSeconds(merged, written, MergeProgress.now());
     }
@@ -202,7 +213,11 @@ final class RunMerger {
         }
     }
 
-    /** @param done from 0 to 1. Writing a run and checking it take about half of the time each */
+    /**
+     * Records the progress of a merge, or throws a {@link CancellationException} after {@link #stop}.
+     *
+     * @param done the completed fraction, from 0 to 1. Writing the run and checking it count as one half each
+     */
     private void reportUnlessStopped(Span span, double done) {
         checkRunning();
         progress.report(span, done, MergeProgress.now());
@@ -241,7 +256,10 @@ final class RunMerger {
         }
     }
 
-    /** The JDK confirms a mismatch. */
+    /**
+     * Returns whether the records have this checksum. A mismatch from vectorised hashing counts only if the JDK's
+     * SHA-256 confirms it.
+     */
     private static boolean hasSum(List<Leaf> records, long sum) {
         return GroupHashes.sumOf(records, true) == sum || GroupHashes.sumOf(records, false) == sum;
     }
@@ -255,15 +273,15 @@ final class RunMerger {
     private SortedRun inFile(Span span, List<Source> sources, long bytes) throws IOException {
         FileSystem fileSystem = files.files();
         Path path = files.newFile();
-        requireRoom(path, bytes);
+        requireFreeSpace(path, bytes);
         try {
             SortedRun.Head head;
             try (WritableFile file = files.create(path)) {
                 head = write(span, sources, (offset, part, length) -> {
                     reportUnlessStopped(span, 0.5 * Math.min(bytes, offset + length) / bytes);
-                    // Others write to the disk, too, while a large merge runs.
-                    if (offset / ROOM_CHECK_BYTES != (offset + length) / ROOM_CHECK_BYTES) {
-                        requireRoom(path, Math.max(length, bytes - offset));
+                    // Recheck the free space, because other writers use the disk during a large merge.
+                    if (offset / SPACE_CHECK_BYTES != (offset + length) / SPACE_CHECK_BYTES) {
+                        requireFreeSpace(path, Math.max(length, bytes - offset));
                     }
                     file.write(offset, part, 0, length);
                 });
@@ -280,7 +298,7 @@ final class RunMerger {
         }
     }
 
-    private void requireRoom(Path path, long bytes) throws IOException {
+    private void requireFreeSpace(Path path, long bytes) throws IOException {
         long free = freeSpace.bytes();
         if (free < bytes) {
             throw new DiskFullException(
@@ -308,19 +326,23 @@ final class RunMerger {
         return writer.finish(span.first());
     }
 
-    /** @throws CancellationException after {@link #stop} */
+    /**
+     * Checks for cancellation.
+     *
+     * @throws CancellationException after {@link #stop}
+     */
     void checkRunning() {
         if (stopped) {
             throw new CancellationException("the table is no longer proved, or the database was closed");
         }
     }
 
-    /** Makes the merges that are under way fail soon. */
+    /** Cancels the running merges, without waiting for them. */
     void stop() {
         stopped = true;
     }
 
-    /** Waits for the early merges, and deletes their results. */
+    /** Waits for the background merges to end, and deletes their results. */
     void discardEarly() {
         earlyMerges.values().forEach(RunMerger::release);
         earlyMerges.clear();

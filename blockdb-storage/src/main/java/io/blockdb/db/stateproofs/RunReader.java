@@ -16,16 +16,19 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a run as a tree, or record by record. {@link RunWriter} describes the bytes.
+ * Reads a sorted run, either as a Merkle search tree or record by record. {@link RunWriter} describes the format.
  *
- * <p>It checks the checksum and the structure of every frame that it reads. The number of records determines the shape
- * of the tree, so a descent also knows which kind of frame to expect, and wrong offsets cannot lead it in a circle.
- * Hashes and separators are only checked by {@link #check}, and by verifying the proof that was made from them.
+ * <p>It validates the checksum and structure of every frame that it reads. The number of records determines the shape
+ * of the tree, so a descent can check the kind of each frame, and corrupt offsets cannot make it loop. Hashes and
+ * separators are validated only by {@link #check}, or by verifying a proof built from them.
  *
- * <p>Threading: one thread.
+ * <p>Threading: not thread-safe.
  */
 final class RunReader {
-    /** Most groups fit, with the forks that follow them. */
+    /**
+     * The read buffer size for searches, in bytes. It holds most record groups, together with the inner nodes that
+     * follow them.
+     */
     private static final int SMALL_WINDOW = 4 << 10;
 
     private static final int LARGE_WINDOW = 64 << 10;
@@ -35,13 +38,16 @@ final class RunReader {
     private long windowOffset;
     private int windowLength;
 
-    /** Where the frame after the last one read begins. */
-    private long following;
+    /** The offset of the frame after the one that was read last. */
+    private long nextFrameOffset;
 
     private List<Leaf> group = List.of();
     private int index;
 
-    /** The last position of the groups that were read in a row; empty before the first. */
+    /**
+     * The position of the last record in the current group, for checking the order of the next group; empty before the
+     * first.
+     */
     private byte[] lastPosition = {};
 
     private RunReader(SortedRun run, int window) {
@@ -49,49 +55,50 @@ final class RunReader {
         this.window = new byte[(int) Math.min(window, run.head().bytes())];
     }
 
-    /** For a search. */
+    /** Creates a reader with a small buffer, for searches. */
     static RunReader ofParts(SortedRun run) {
         return new RunReader(run, SMALL_WINDOW);
     }
 
-    /** For reading all records. */
+    /** Creates a reader with a large buffer, for a sequential scan. */
     static RunReader ofAll(SortedRun run) {
         return new RunReader(run, LARGE_WINDOW);
     }
 
     /**
-     * Encodes the run's records again, and requires the same bytes and the same head. That covers the hashes, offsets
-     * and separators in its forks.
+     * Verifies a run by re-encoding its records, and comparing the result with the stored bytes and head. That covers
+     * the hashes, offsets and separators of its inner nodes.
      *
-     * @param pulse now and then receives the number of bytes checked so far
+     * @param onProgress periodically receives the number of bytes checked so far
      */
-    static void check(SortedRun run, LongConsumer pulse) throws IOException {
+    static void check(SortedRun run, LongConsumer onProgress) throws IOException {
         try {
-            compareWithEncoding(run, pulse, true);
+            compareWithEncoding(run, onProgress, true);
         } catch (CorruptRunException unconfirmed) {
-            // Only the JDK's hashing may declare a run corrupt.
-            compareWithEncoding(run, pulse, false);
+            // A mismatch from vectorised hashing counts only if the JDK's SHA-256 confirms it.
+            compareWithEncoding(run, onProgress, false);
         }
     }
 
-    private static void compareWithEncoding(SortedRun run, LongConsumer pulse, boolean vectorised) throws IOException {
+    private static void compareWithEncoding(SortedRun run, LongConsumer onProgress, boolean vectorised)
+            throws IOException {
         RunReader records = ofAll(run);
         RunReader stored = ofAll(run);
         RunWriter again = new RunWriter(
                 (offset, bytes, length) -> {
-                    pulse.accept(offset);
+                    onProgress.accept(offset);
                     stored.requireBytes(offset, bytes, length);
                 },
                 vectorised);
         if (records.peek() == null) {
-            throw records.damaged(0, "it has no records", null);
+            throw records.corrupt(0, "it has no records", null);
         }
         for (Leaf record; (record = records.next()) != null; ) {
             again.add(record);
         }
         SortedRun.Head found = again.finish(run.span().first());
         if (!found.equals(run.head()) || run.hasWrongLength()) {
-            throw records.damaged(0, "expected " + run.head() + ", found " + found, null);
+            throw records.corrupt(0, "expected " + run.head() + ", found " + found, null);
         }
     }
 
@@ -99,11 +106,14 @@ final class RunReader {
         int at = load(offset, length);
         int mismatch = Arrays.mismatch(expected, 0, length, window, at, at + length);
         if (mismatch >= 0) {
-            throw damaged(offset + mismatch, "the stored bytes do not follow from its records", null);
+            throw corrupt(offset + mismatch, "the stored bytes do not follow from its records", null);
         }
     }
 
-    /** The start of some bytes in the window. */
+    /**
+     * Ensures that the buffer contains {@code length} bytes of the run from {@code offset}, and returns their index in
+     * the buffer.
+     */
     private int load(long offset, int length) throws IOException {
         if (offset < windowOffset || offset + length > windowOffset + windowLength) {
             window = window.length < length ? new byte[length] : window;
@@ -111,38 +121,38 @@ final class RunReader {
             windowLength = 0;
             windowLength = run.read(offset, window);
             if (windowLength < length) {
-                throw damaged(offset, "it ends within a frame", null);
+                throw corrupt(offset, "it ends within a frame", null);
             }
         }
         return (int) (offset - windowOffset);
     }
 
-    private CorruptRunException damaged(long offset, String what, @Nullable Throwable cause) {
+    private CorruptRunException corrupt(long offset, String what, @Nullable Throwable cause) {
         String file = run.fileName();
         return new CorruptRunException(
                 file, file.isEmpty() ? 0 : offset, run + " is damaged at byte " + offset + ": " + what, cause);
     }
 
-    /** Reads a frame: its records, or the content of a fork. */
+    /** Reads and validates the frame at an offset: a group of records, or an inner node (fork). */
     private Frame frame(long offset) throws IOException {
         int at = load(offset, Short.BYTES);
         int length = (window[at] & 0xff) << 8 | (window[at + 1] & 0xff);
         at = load(offset, length + RunWriter.FRAME);
         int checked = Short.BYTES + length;
         if (ByteBuffer.wrap(window).getInt(at + checked) != RunWriter.checksum(window, at, checked)) {
-            throw damaged(offset, "the checksum of the frame is wrong", null);
+            throw corrupt(offset, "the checksum of the frame is wrong", null);
         }
-        following = offset + length + RunWriter.FRAME;
+        nextFrameOffset = offset + length + RunWriter.FRAME;
         ByteReader in = new ByteReader("run", offset, window, at + Short.BYTES, length);
         try {
             int kind = in.u8();
             return switch (kind) {
                 case RunWriter.GROUP -> new Frame(RecordGroup.decode(in), null);
                 case RunWriter.FORK -> new Frame(List.of(), in.bytes(in.remaining()));
-                default -> throw damaged(offset, "unknown kind of frame " + kind, null);
+                default -> throw corrupt(offset, "unknown kind of frame " + kind, null);
             };
         } catch (CorruptionException e) {
-            throw damaged(offset, e.reason(), e);
+            throw corrupt(offset, e.reason(), e);
         }
     }
 
@@ -150,8 +160,8 @@ final class RunReader {
     private record Frame(List<Leaf> records, byte @Nullable [] fork) {}
 
     /**
-     * As {@link #frame}, on the way down from the top. A fork may come from the cache, and then {@link #following} does
-     * not move.
+     * Reads a node's frame during a descent from the root, and checks that it is of the expected kind and size. An
+     * inner node may come from the cache, in which case {@link #nextFrameOffset} is not updated.
      */
     private Frame descendTo(StoredNode node) throws IOException {
         boolean expectsFork = node.size > RecordGroup.SIZE;
@@ -162,7 +172,7 @@ final class RunReader {
         Frame frame = frame(node.offset);
         if (expectsFork ? frame.fork == null : frame.records.size() != node.size) {
             String found = frame.fork != null ? "a fork" : "a group of " + frame.records.size();
-            throw damaged(node.offset, "expected the top of " + node.size + " records, found " + found, null);
+            throw corrupt(node.offset, "expected the top of " + node.size + " records, found " + found, null);
         }
         if (frame.fork != null) {
             run.cache(node.offset, true, frame.fork);
@@ -170,7 +180,7 @@ final class RunReader {
         return frame;
     }
 
-    /** Parses a fork. Both sides are {@link StoredNode}s. */
+    /** Parses an inner node. Both of its children are {@link StoredNode}s. */
     private Fork fork(StoredNode node, byte[] content) throws CorruptRunException {
         long offset = node.offset;
         ByteReader in = new ByteReader("run", offset, content, 0, content.length);
@@ -179,7 +189,7 @@ final class RunReader {
             StoredNode left = new StoredNode(in.bytes(Hash.LENGTH), in.varint(), leftSize);
             StoredNode right = new StoredNode(in.bytes(Hash.LENGTH), in.varint(), node.size - leftSize);
             if (left.offset >= right.offset || right.offset >= offset || in.remaining() > StateTree.POSITION_MAX) {
-                throw damaged(
+                throw corrupt(
                         offset,
                         "a fork has its sides at " + left.offset + " and " + right.offset + ", and a separator of "
                                 + in.remaining() + " bytes",
@@ -187,16 +197,16 @@ final class RunReader {
             }
             return new Fork(left, right, in.bytes(in.remaining()));
         } catch (CorruptionException e) {
-            throw damaged(offset, e.reason(), e);
+            throw corrupt(offset, e.reason(), e);
         }
     }
 
-    /** A subtree whose top is a frame. */
+    /** A subtree whose root is a frame of the run: an inner node, or a group of records. */
     private final class StoredNode implements Tree {
         private final byte[] hash;
         private final long offset;
 
-        /** The number of records that it must have. */
+        /** The number of records that the subtree must contain, according to the shape of the tree. */
         private final long size;
 
         StoredNode(byte[] hash, long offset, long size) {
@@ -231,7 +241,10 @@ final class RunReader {
         }
     }
 
-    /** The whole run. Do not use it together with {@link #next} and {@link #ceiling}. */
+    /**
+     * Returns the whole run as a Merkle search tree. Do not combine this with {@link #next} or {@link #ceiling} on the
+     * same reader.
+     */
     Tree tree() {
         return top();
     }
@@ -241,7 +254,7 @@ final class RunReader {
                 run.head().hash().toBytes(), run.head().top(), run.span().size());
     }
 
-    /** The next record, or null after the last. */
+    /** Returns the next record in order of position, or null after the last. */
     @Nullable
     Leaf next() throws IOException {
         Leaf record = peek();
@@ -250,13 +263,13 @@ final class RunReader {
     }
 
     private @Nullable Leaf peek() throws IOException {
-        while (index == group.size() && following < run.head().bytes()) {
-            long offset = following;
+        while (index == group.size() && nextFrameOffset < run.head().bytes()) {
+            long offset = nextFrameOffset;
             group = frame(offset).records;
             index = 0;
             if (!group.isEmpty()) {
                 if (Arrays.compareUnsigned(lastPosition, group.get(0).position()) >= 0) {
-                    throw damaged(offset, "the group is out of order", null);
+                    throw corrupt(offset, "the group is out of order", null);
                 }
                 lastPosition = group.get(group.size() - 1).position();
             }
@@ -264,9 +277,12 @@ final class RunReader {
         return index < group.size() ? group.get(index) : null;
     }
 
-    /** The first position that is not less than the target, or null. The targets of one reader must not decrease. */
+    /**
+     * Returns the smallest position that is greater than or equal to the target, or null. Successive targets on one
+     * reader must not decrease.
+     */
     byte @Nullable [] ceiling(byte[] target) throws IOException {
-        boolean ended = index == group.size() && following == run.head().bytes();
+        boolean ended = index == group.size() && nextFrameOffset == run.head().bytes();
         if (!ended && (group.isEmpty() || isBefore(group.get(group.size() - 1), target))) {
             StoredNode node = top();
             Frame frame = descendTo(node);

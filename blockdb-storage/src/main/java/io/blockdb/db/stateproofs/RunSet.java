@@ -8,14 +8,15 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * The runs of a table at a point of the ledger. Whoever holds the set is a user of each run, and releases it.
+ * The sorted runs of a proved table at one point in the ledger. The holder of a set has one reference to each run, and
+ * must release it.
  *
- * @param runs oldest first, as {@link StateTree#schedule} has them
- * @param point the runs have the table's entries before it
- * @param changedAt the height of the table's last entry plus one; 0 if it has none
+ * @param runs oldest first, in the order of {@link StateTree#schedule}
+ * @param point the runs contain exactly the table's entries before this point
+ * @param changedAt the height of the block with the table's last entry, plus one; 0 if the table has no entries
  */
 record RunSet(List<SortedRun> runs, LedgerPoint point, long changedAt) {
-    /** The set of a table that has no entry before a point. */
+    /** Returns the set for a table that has no entry before {@code point}. */
     static RunSet empty(LedgerPoint point) {
         return new RunSet(List.of(), point, 0);
     }
@@ -35,12 +36,18 @@ record RunSet(List<SortedRun> runs, LedgerPoint point, long changedAt) {
                 newestFirst().stream().map(run -> run.head().hash().toBytes()).toList());
     }
 
-    /** Whether the runs have no entry beyond the first blocks, so that they can grow to their state. */
+    /**
+     * Returns whether all entries of the runs lie in the first {@code blocks} blocks. Only then can the runs be
+     * extended to the table's state at that size, because they cannot shrink.
+     */
     boolean isWithin(long blocks) {
         return changedAt <= blocks;
     }
 
-    /** The same runs at a later point. The result takes over this set's use of them. */
+    /**
+     * Returns the same runs, labelled with a later point up to which the table is unchanged. This set's references pass
+     * to the result.
+     */
     RunSet at(LedgerPoint later) {
         return new RunSet(runs, later, changedAt);
     }

@@ -13,26 +13,26 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * Turns sorted records into the bytes of a run, in one pass and with little memory. A run is a sequence of frames:
- *
+ * Serialises sorted records as a run, which is a Merkle search tree, in one pass and with little memory. A run is a
+ * sequence of frames:
  * <pre>
  *   frame   u16 length of kind and content | u8 kind | content | CRC32C of all these
  *   kind 0  a {@link RecordGroup}
- *   kind 1  a fork: for left and right the hash and the offset of the frame (varint), then the separator
+ *   kind 1  a fork (inner node): the hash and frame offset (varint) of each child, then the separator
  * </pre>
  *
- * <p>A fork follows its two sides, so the last frame is the top.
+ * <p>Frames are written in post-order, so the last frame is the root.
  *
- * <p>Threading: one thread.
+ * <p>Threading: not thread-safe.
  */
 final class RunWriter {
     static final int GROUP = 0;
     static final int FORK = 1;
 
-    /** Bytes of a frame besides its kind and content. */
+    /** The overhead of a frame, in bytes: its length field and checksum. */
     static final int FRAME = 6;
 
-    /** This many records are hashed together. It is a multiple of the size of a group. */
+    /** The number of records that are hashed in one batch. It must be a multiple of the group size. */
     static final int PENDING_MAX = 64 * RecordGroup.SIZE;
 
     private static final int BUFFER = 128 << 10;
@@ -42,7 +42,10 @@ final class RunWriter {
     private final ByteWriter buffer = new ByteWriter(1024);
     private final List<Leaf> pending = new ArrayList<>();
 
-    /** One subtree for each bit of the number of groups, the smallest first. */
+    /**
+     * The Merkle frontier: a stack with one perfect subtree for each set bit in the number of groups, the smallest on
+     * top.
+     */
     private final Deque<Subtree> subtrees = new ArrayDeque<>();
 
     private byte[] last = {};
@@ -52,16 +55,26 @@ final class RunWriter {
     private long groups;
     private long sum;
 
-    /** Takes the bytes in order. */
+    /** Receives the bytes of the run, sequentially. */
     @FunctionalInterface
     interface Sink {
         void write(long offset, byte[] bytes, int length) throws IOException;
     }
 
-    /** @param separator between the records before this subtree and its own */
+    /**
+     * A completed subtree that has no parent yet.
+     *
+     * @param offset the offset of its root's frame
+     * @param separator the separator between the preceding records and the subtree's first record
+     */
     private record Subtree(byte[] hash, long offset, byte[] separator) {}
 
-    /** @param vectorised allows vectorised hashing. The run may then only be compared, and never kept or served */
+    /**
+     * Creates a writer for one run.
+     *
+     * @param vectorised whether vectorised hashing may be used. If so, the run may only be compared, and never kept or
+     *     used for proofs
+     */
     RunWriter(Sink sink, boolean vectorised) {
         this.sink = sink;
         this.vectorised = vectorised;
@@ -121,7 +134,10 @@ final class RunWriter {
         return start;
     }
 
-    /** Completes a frame, and returns its offset in the run. */
+    /**
+     * Completes the frame that begins at {@code start} in the buffer with its length and checksum, and returns its
+     * offset in the run.
+     */
     private long end(int start) {
         int length = buffer.size() - start - Short.BYTES;
         buffer.array()[start] = (byte) (length >> 8);
@@ -143,9 +159,10 @@ final class RunWriter {
     }
 
     /**
-     * Writes the rest. There must be at least one record.
+     * Writes the remaining records and inner nodes, and returns the run's metadata. At least one record must have been
+     * added.
      *
-     * @param first the number of the run's first entry in its table
+     * @param first the index of the run's first entry among the entries of its table
      */
     SortedRun.Head finish(long first) throws IOException {
         writePending();

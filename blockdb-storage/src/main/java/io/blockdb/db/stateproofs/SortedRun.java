@@ -17,36 +17,41 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The bytes of a run, in memory or in a file. They never change. A run counts its users, and the last one deletes its
- * file.
+ * An immutable sorted run of a proved table, stored in memory or in a file. It is reference-counted: releasing the last
+ * reference deletes its file, unless {@link #keep} was called.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class SortedRun {
     private static final Logger LOG = LoggerFactory.getLogger(SortedRun.class);
 
     private static final AtomicLong IDS = new AtomicLong();
 
-    /** A run of up to this many bytes always fits in memory. A file and its sync would cost more than it saves. */
+    /**
+     * A run of up to this many bytes may stay in memory even if the heap budget is used up. A file and its fsync would
+     * cost more than they save.
+     */
     private static final long SMALL_BYTES = 16 << 10;
 
-    /** The bytes of all runs in this JVM that have no file. */
+    /** The total size of all in-memory runs in this JVM. */
     private static final AtomicLong BYTES_IN_MEMORY = new AtomicLong();
 
     private final long id = IDS.incrementAndGet();
     private final Head head;
     private final byte[] memory;
     private final @Nullable BackingFile stored;
-    private final AtomicInteger users = new AtomicInteger(1);
-    private volatile boolean kept;
+    private final AtomicInteger referenceCount = new AtomicInteger(1);
+    private volatile boolean keepFile;
     private volatile boolean hasCachedItems;
 
     /**
-     * What is known of a run without reading it.
+     * The metadata of a run.
      *
-     * @param sum of {@link GroupHashes#sum} over its records
-     * @param top offset of its last frame
-     * @param bytes its length
+     * @param span the range of the table's entries that the run contains
+     * @param hash the run's Merkle root
+     * @param sum the order-independent checksum of its records ({@link GroupHashes#sum})
+     * @param top the offset of its last frame, which is the root
+     * @param bytes its length in bytes
      */
     record Head(Span span, Hash hash, long sum, long top, long bytes) {
         void encode(ByteWriter out) {
@@ -72,20 +77,20 @@ final class SortedRun {
     }
 
     /**
-     * Whether the budget of the process has room for a run of this many bytes. A run may take half of what is free, so
-     * large runs never leave too little for the small ones that are merged often.
+     * Returns whether the process's heap budget allows an in-memory run of this many bytes. A run may take at most half
+     * of what is free, so that large runs leave space for the small ones, which are merged often.
      */
     static boolean fitsInMemory(long bytes) {
         return bytes <= Math.max(SMALL_BYTES, (HeapBudget.PROCESS.proofRuns() - BYTES_IN_MEMORY.get()) / 2);
     }
 
-    /** A run with one user. */
+    /** Creates an in-memory run. The caller holds its only reference. */
     static SortedRun inMemory(Head head, byte[] bytes) {
         BYTES_IN_MEMORY.addAndGet(bytes.length);
         return new SortedRun(head, bytes, null);
     }
 
-    /** A run with one user. */
+    /** Opens a run that is stored in a file. The caller holds its only reference. */
     static SortedRun inFile(Head head, FileSystem files, Path path) throws IOException {
         return new SortedRun(head, new byte[0], new BackingFile(files, path, files.openForReading(path)));
     }
@@ -98,17 +103,17 @@ final class SortedRun {
         return head.span();
     }
 
-    /** Its bytes if it has no file. */
+    /** Returns the bytes of an in-memory run; empty for a run in a file. */
     byte[] memory() {
         return memory;
     }
 
-    /** The name of its file; empty if it has none. */
+    /** Returns the name of the run's file; empty for an in-memory run. */
     String fileName() {
         return stored == null ? "" : String.valueOf(stored.path.getFileName());
     }
 
-    /** Reads as much as fits into the target or as the run has, and returns the number of bytes. */
+    /** Reads from {@code offset} until the target is full or the run ends, and returns the number of bytes read. */
     int read(long offset, byte[] target) throws IOException {
         int length = (int) Math.min(target.length, head.bytes() - offset);
         if (offset < 0 || length <= 0) {
@@ -121,7 +126,7 @@ final class SortedRun {
         return length;
     }
 
-    /** What the {@link SubtreeCache} has for the frame at an offset, or null. */
+    /** Returns the {@link SubtreeCache} item for the frame at an offset, or null on a cache miss. */
     SubtreeCache.@Nullable Item cached(long offset) {
         return SubtreeCache.SHARED.get(id, offset);
     }
@@ -131,25 +136,25 @@ final class SortedRun {
         SubtreeCache.SHARED.put(new SubtreeCache.Item(id, offset, isFork, bytes));
     }
 
-    /** Whether its file is longer or shorter than the run. */
+    /** Returns whether the length of the run's file differs from that in its metadata. */
     boolean hasWrongLength() throws IOException {
         return stored != null && stored.file.size() != head.bytes();
     }
 
-    /** Adds a user. The caller must be one, or hold the lock of one. */
+    /** Adds a reference. The caller must hold one already, or hold the lock that guards one. */
     SortedRun retain() {
-        int before = users.getAndIncrement();
+        int before = referenceCount.getAndIncrement();
         assert before > 0 : this + " is used after its last release";
         return this;
     }
 
-    /** Lets the file outlive the last user. */
+    /** Prevents the run's file from being deleted when the last reference is released. */
     void keep() {
-        kept = true;
+        keepFile = true;
     }
 
     void release() {
-        int left = users.decrementAndGet();
+        int left = referenceCount.decrementAndGet();
         assert left >= 0 : this + " is released too often";
         if (left == 0) {
             BYTES_IN_MEMORY.addAndGet(-memory.length);
@@ -160,7 +165,7 @@ final class SortedRun {
         if (left == 0 && stored != null) {
             try {
                 stored.file.close();
-                if (!kept) {
+                if (!keepFile) {
                     stored.files.delete(stored.path);
                 }
             } catch (IOException e) {

@@ -32,25 +32,29 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The part of verify that concerns proved tables. It builds their runs again in a temporary directory, and compares
- * every root that was ever written, and the stored runs. It names the first false root of each table.
+ * The part of {@code verify} that checks proved tables. It rebuilds their sorted runs in a temporary directory, and
+ * compares them with every root that was ever written, and with the stored runs. It reports the first wrong root of
+ * each table.
  *
- * <p>One pass over the ledger feeds all tables. A root is written after the blocks that it covers, so the pass must
- * know of it earlier than it meets it. The index tells that, and must have been compared with the ledger before.
+ * <p>One pass over the ledger serves all tables. A root is written after the blocks that it covers, so the pass looks
+ * up each table's next root in the index. The index must therefore have been verified against the ledger first.
  *
- * <p>The first attempt is tentative: it does not read its temporary runs back, because a corrupt one cannot match a
- * root. It could however make a true root look false, so only a second attempt with all checks reports failures.
+ * <p>The first attempt is tentative: it does not read its temporary runs back, because a corrupt run cannot match a
+ * root. Such a run could however make a correct root look wrong, so failures are reported only by a second attempt with
+ * all checks.
  *
- * <p>Threading: one thread, for one run.
+ * <p>Threading: not thread-safe. Each instance makes one attempt.
  */
 public final class StateAudit {
     private static final Logger LOG = LoggerFactory.getLogger(StateAudit.class);
 
-    /** The records of all tables that wait to be sorted take about this much heap. */
+    /**
+     * The approximate heap limit, in bytes, for the buffered records of all tables that are not yet sorted into runs.
+     */
     private static final long WAITING_BYTES_MAX =
             Math.max(8 << 20, Math.min(16 << 20, Runtime.getRuntime().maxMemory() / 16));
 
-    /** The free space is measured again after this many bytes of the ledger. */
+    /** The free disk space is rechecked each time this many bytes of the ledger have been read. */
     private static final long SPACE_CHECK_BYTES = 4 << 20;
 
     private final LedgerState state;
@@ -58,9 +62,12 @@ public final class StateAudit {
     private final LedgerPoint end;
     private final boolean tentative;
     private final Map<TableName, TableAudit> tables = new LinkedHashMap<>();
-    private StateTable.Place place = new StateTable.Place(0, 1);
+    private StateTable.Place shardPosition = new StateTable.Place(0, 1);
 
-    /** A table of the last block that {@linkplain TableAudit#completesLargeRun completes a large run}, or null. */
+    /**
+     * A table whose buffered records {@linkplain TableAudit#completesLargeRun complete a large run} after the last
+     * block, and are sorted next; null if there is none.
+     */
     private @Nullable TableAudit sortable;
 
     private StateAudit(LedgerState state, AuditDirectory temporary, boolean tentative) throws IOException {
@@ -71,9 +78,9 @@ public final class StateAudit {
     }
 
     /**
-     * What is wrong with the proved tables of a ledger that is otherwise valid.
+     * Verifies the proved tables of a ledger that has passed the other checks, and returns the failures.
      *
-     * @throws DiskFullException if the temporary directory has too little room
+     * @throws DiskFullException if the temporary directory has too little free space
      */
     public static List<Failure> run(LedgerState state, DataDirectory directory, Options options, VerifyScope scope)
             throws IOException {
@@ -118,7 +125,8 @@ public final class StateAudit {
             table.begin(options.environment().fileSystem(), directory.index());
         }
         pass(unfinished(), true);
-        // After the proofs were switched off and on, a root may cover fewer blocks than the one before it.
+        // After proofs were switched off and on again, a root may cover fewer blocks than its predecessor. Runs cannot
+        // shrink, so it needs another pass.
         for (List<TableAudit> left = unfinished(); !left.isEmpty(); left = unfinished()) {
             left.forEach(TableAudit::rewind);
             pass(left, false);
@@ -131,15 +139,15 @@ public final class StateAudit {
         return failures;
     }
 
-    /** The tables that are or were proved. */
+    /** Returns the names of all tables that are or once were proved. */
     private List<TableName> names() throws IOException {
         List<TableName> names = new ArrayList<>();
         try (EntryCursor at = state.index().cursor(SystemTables.STATE)) {
-            for (boolean there = at.first(); there; ) {
+            for (boolean valid = at.first(); valid; ) {
                 byte[] key = Arrays.copyOfRange(at.keyArray(), at.keyOffset(), at.keyOffset() + at.keyLength());
                 names.add(StateTable.table(key));
-                // Sequence 0 belongs to another table, so this skips all revisions of the key.
-                there = at.seek(key, 0);
+                // Revisions are sorted newest first, and none has sequence 0, so this seeks to the next key.
+                valid = at.seek(key, 0);
             }
         }
         return names;
@@ -152,9 +160,11 @@ public final class StateAudit {
     }
 
     /**
-     * Reads the ledger, and lets some tables compare what is due.
+     * Scans the ledger from block 0, rebuilds the runs of the given tables, and compares each root when the scan
+     * reaches its block count.
      *
-     * @param first whether to read to the end, and to check the rules of the roots
+     * @param first whether this is the first pass, which reads to the end and also checks that each root obeys the
+     *     ledger's rules
      */
     private void pass(List<TableAudit> all, boolean first) throws IOException {
         Map<TableName, TableAudit> fed = new HashMap<>();
@@ -201,7 +211,9 @@ public final class StateAudit {
         }
     }
 
-    /** Hands the entries of a block to their tables. Returns the heap that they take. */
+    /**
+     * Passes each entry of a block to the audit of its table. Returns the heap bytes that the buffered records take.
+     */
     private long add(LedgerBlock block, Map<TableName, TableAudit> fed, boolean checkRules) throws IOException {
         long bytes = 0;
         byte[] hashes = null;
@@ -215,11 +227,11 @@ public final class StateAudit {
                 bytes += table.add(block, i, leaf, Arrays.copyOfRange(hashes, i * Hash.LENGTH, (i + 1) * Hash.LENGTH));
                 sortable = table.completesLargeRun() ? table : sortable;
             } else if (checkRules && name.equals(SystemTables.SHARDS)) {
-                place = StateTable.Place.of(
+                shardPosition = StateTable.Place.of(
                         block.value(i).value(), block.header().ledgerId());
             } else if (checkRules && name.equals(SystemTables.STATE)) {
                 Objects.requireNonNull(tables.get(StateTable.table(leaf.key())), "the index lacks an entry of _state")
-                        .checkRules(block, i, place);
+                        .checkRules(block, i, shardPosition);
             }
         }
         return bytes;

@@ -20,18 +20,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Follows the roots of a table in {@code _state}, and compares each with this database's own runs. Only a root that was
- * computed here is ever confirmed.
+ * Tracks the roots of one proved table in {@code _state}, and compares each with the root of this node's own runs. The
+ * ledger accepts a root without checking its hash, so a node confirms only roots that have passed this comparison.
  *
- * <p>Threading: one thread at a time, except for {@link #problem}.
+ * <p>Threading: not thread-safe, except for {@link #problem}.
  */
 final class StateRootChecker {
     private static final Logger LOG = LoggerFactory.getLogger(StateRootChecker.class);
 
-    /** For {@link #waitingBlocks}: more than any ledger has. */
+    /** The result of {@link #waitingBlocks} if no root is waiting to be checked. It is greater than any block count. */
     static final long NO_ROOT_WAITS = Long.MAX_VALUE;
 
-    /** This many roots can still be confirmed for other members. Who is further behind checks only the newest. */
+    /**
+     * The number of recent roots that can still be confirmed for other members. A node that has more roots to catch up
+     * on checks only the newest.
+     */
     private static final int RECENT_MAX = 64;
 
     private final LedgerState state;
@@ -39,24 +42,24 @@ final class StateRootChecker {
     private final TableRuns runs;
     private final NavigableMap<Long, CheckedRoot> recent = new TreeMap<>();
 
-    /** The runs of the last of {@link #recent}. */
+    /** The runs of the newest root in {@link #recent}; null if no root has been checked. */
     private @Nullable RunSet newest;
 
-    /** Sequence of the last entry in {@code _state} that was considered, or -1. */
+    /** The sequence of the table's last {@code _state} entry that was processed, or -1. */
     private long seen = -1;
 
     private long waitingBlocks = NO_ROOT_WAITS;
 
     private volatile @Nullable String problem;
 
-    /** A true root. */
+    /** A root that matches this node's own runs, and how long it is known to stay valid. */
     private static final class CheckedRoot {
         final long entries;
 
-        /** The table has no further entry before it. */
+        /** The point up to which the table is known to have no entry after the root. */
         LedgerPoint until;
 
-        /** Whether the block after {@link #until} has an entry of the table. */
+        /** Whether the block at {@link #until} changes the table, so that the root's validity ends there. */
         boolean ended;
 
         CheckedRoot(RunSet runSet) {
@@ -71,7 +74,7 @@ final class StateRootChecker {
         this.runs = runs;
     }
 
-    /** The newest entry of a table in {@code _state}, or null. */
+    /** Returns a table's newest entry in {@code _state}, or null if it has none. */
     static @Nullable Revision entryOf(LedgerState state, TableName table) throws IOException {
         return state.level() < StateTable.LEVEL
                 ? null
@@ -92,9 +95,10 @@ final class StateRootChecker {
     }
 
     /**
-     * Checks the roots up to an entry of this table, and returns whether there were new ones.
+     * Checks the table's new roots, up to the {@code _state} entry {@code last}. Returns whether any root was
+     * processed, correct or not.
      *
-     * @param blocks it stops before a root of more blocks
+     * @param blocks checking stops before a root that covers more blocks than this
      */
     boolean follow(Revision last, long blocks) throws IOException {
         waitingBlocks = NO_ROOT_WAITS;
@@ -127,7 +131,8 @@ final class StateRootChecker {
     private void check(long sequence, StateRoot root) throws IOException {
         RunSet own = runs.after(root.blocks(), newest);
         if (own == null) {
-            return; // The table has changed since, so the next proof needs another root anyway.
+            return; // The runs have already passed this root. The table has changed since, so the next proof needs a
+            // new root anyway.
         }
         if (own.entries() != root.entries() || !own.root().equals(root.hash())) {
             problem = "the root of table '" + table + "' at sequence " + sequence + " is false: expected "
@@ -148,25 +153,26 @@ final class StateRootChecker {
         }
     }
 
-    /** The blocks of the root before which {@link #follow} has stopped, or {@link #NO_ROOT_WAITS}. */
+    /** Returns the block count of the root before which {@link #follow} stopped, or {@link #NO_ROOT_WAITS}. */
     long waitingBlocks() {
         return waitingBlocks;
     }
 
-    /** The sequence of the newest true root, or -1. */
+    /** Returns the sequence of the newest root that matched this node's runs, or -1. */
     long newestSequence() {
         return recent.isEmpty() ? -1 : recent.lastKey();
     }
 
-    /** The runs of the newest true root. They stay with this object. */
+    /** Returns the runs of the newest root that matched. The caller gets no reference of its own. */
     RunSet newestRuns() {
         return Objects.requireNonNull(newest);
     }
 
     /**
-     * For how many blocks a root is the state of its table, or -1 if it was not checked here.
+     * Returns a block count up to which the table is unchanged since the root at {@code sequence}; -1 if that is not a
+     * recent root that matched here.
      *
-     * @param blocks the ledger is read at most so far
+     * @param blocks the ledger is scanned for changes up to this block count at most
      */
     long validFor(long sequence, long blocks) throws IOException {
         CheckedRoot root = recent.get(sequence);
@@ -180,13 +186,13 @@ final class StateRootChecker {
         return root.until.blocks();
     }
 
-    /** Describes a false root that no true one has followed, or null. */
+    /** Returns a description of the last root that did not match, or null if there is none or a later one matched. */
     @Nullable
     String problem() {
         return problem;
     }
 
-    /** Forgets all roots. */
+    /** Forgets all checked roots, and releases their runs. */
     void clear() {
         if (newest != null) {
             newest.release();

@@ -6,27 +6,35 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Caches the subtree hashes of runs by the offset of their frame: the content of a fork, which saves a read, or the
- * upper hashes of a {@link RecordGroup}, which the run does not store. Only searches use it, and each of their proofs
- * is verified against the root. Merges and {@code verify} read the runs themselves.
+ * Caches the subtree hashes of sorted runs, keyed by run and frame offset. An item is either the content of an inner
+ * node, which saves a read, or the upper hashes of a {@link RecordGroup}, which the run does not store. Only searches
+ * use it, and each of their proofs is verified against the root. Merges and {@code verify} bypass it.
  *
  * <p>The cache is set-associative with round-robin replacement, so a hit writes nothing and takes no lock.
  *
- * <p>Threading: any thread. Nobody may change a cached array.
+ * <p>Threading: thread-safe. Cached arrays must not be modified.
  */
 final class SubtreeCache {
     private static final int WAYS = 8;
 
-    /** The heap that the largest item takes, with its object headers and its slot. */
+    /** The heap usage of the largest item, in bytes, including its object headers and its slot. */
     private static final int ITEM_BYTES_MAX = 512;
 
-    /** For all runs of the process, so that tables and shards do not multiply the memory. */
+    /**
+     * The one cache for all runs in the process, so that its memory does not grow with the number of tables and shards.
+     */
     static final SubtreeCache SHARED = new SubtreeCache(HeapBudget.PROCESS.subtreeHashes());
 
     private final AtomicReferenceArray<@Nullable Item> items;
     private final AtomicInteger evictions = new AtomicInteger();
 
-    /** @param run a number that no other run of this process has */
+    /**
+     * The cached data of one frame.
+     *
+     * @param run the run's id, which is unique within this process
+     * @param isFork whether {@code bytes} is the content of an inner node, rather than the upper hashes of a record
+     *     group
+     */
     @SuppressWarnings("ArrayRecordComponent") // Shared on purpose, and never compared.
     record Item(long run, long offset, boolean isFork, byte[] bytes) {}
 
@@ -62,7 +70,7 @@ final class SubtreeCache {
         items.set(first + Math.floorMod(evictions.incrementAndGet(), WAYS), item);
     }
 
-    /** Frees the items of a run that nobody reads any more. It visits every slot. */
+    /** Evicts the items of a run that has been released. This scans the whole cache. */
     void forget(long run) {
         for (int slot = 0; slot < items.length(); slot++) {
             Item item = items.get(slot);

@@ -23,19 +23,22 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds the runs of one table again from the entries that {@link StateAudit} hands it, and compares them with the
- * table's roots and with its stored runs. It needs no value, so erasures do not concern it.
+ * Verifies one proved table: rebuilds its sorted runs from the entries that {@link StateAudit} passes in, and compares
+ * them with the table's roots and its stored runs. Runs contain no values, so erasures do not affect the result.
  *
- * <p>Threading: one thread.
+ * <p>Threading: not thread-safe.
  */
 final class TableAudit {
-    /** What {@link #due} returns if nothing is left to compare. */
+    /** The result of {@link #due} when nothing is left to compare. */
     static final long NEVER = Long.MAX_VALUE;
 
-    /** About the heap that a record takes besides its position. */
+    /** The approximate heap usage of a buffered record without its position, in bytes. */
     private static final long RECORD_OVERHEAD = 96;
 
-    /** Runs are merged as the schedule asks after this many entries. That limits the files that one merge reads. */
+    /**
+     * The number of entries after which the runs are merged according to the schedule. This limits the number of files
+     * that one merge reads.
+     */
     private static final long UNMERGED_ENTRIES_MAX = 48L * RunMerger.LARGE;
 
     private final LedgerState state;
@@ -45,37 +48,44 @@ final class TableAudit {
 
     private RunSet runSet = RunSet.empty(Ledger.GENESIS);
 
-    /** The number of entries when the runs last followed the schedule. */
+    /** The number of the table's entries when the runs last matched the merge schedule. */
     private long mergedEntries;
 
-    /** The records that are not in the runs yet. */
+    /** The buffered records that are not in the runs yet. */
     private List<Leaf> waiting = new ArrayList<>();
 
     private long waitingBytes;
 
-    /** The height of the table's last entry so far, plus one. */
+    /** The height of the block with the table's last entry so far, plus one; 0 before the first entry. */
     private long changedAt;
 
-    /** The next root to compare, or null. */
+    /** The next root to compare, or null if none is left. */
     private @Nullable StateRoot root;
 
-    /** The sequence of that root's entry. */
+    /** The sequence of the {@code _state} entry that contains {@link #root}. */
     private long rootSequence;
 
-    /** The table's last entry of {@code _state} that the pass has met. */
+    /** The table's most recent {@code _state} entry in the scan so far. */
     private StateTable.Entry last = new StateTable.Entry(false, null);
 
-    /** The sequence of the first false root, and what is wrong with it. */
+    /**
+     * The sequence of the earliest invalid root found, or {@code Long.MAX_VALUE}. {@link #falseReason} says what is
+     * wrong with it.
+     */
     private long falseSequence = Long.MAX_VALUE;
 
     private @Nullable String falseReason;
 
-    /** The runs in the data directory, until they are compared. */
+    /** The runs stored in the data directory; null if there are none, or once they have been compared. */
     private @Nullable RunSet stored;
 
-    private @Nullable CorruptRunException storedDamage;
+    private @Nullable CorruptRunException storedCorruption;
 
-    /** @param end where the audit ends */
+    /**
+     * Creates the audit of one table.
+     *
+     * @param end the point in the ledger at which verification ends
+     */
     TableAudit(LedgerState state, TableName name, RunMerger merger, LedgerPoint end) {
         this.state = state;
         this.name = name;
@@ -87,18 +97,18 @@ final class TableAudit {
         return name;
     }
 
-    /** Opens the stored runs, and finds the first root. */
+    /** Opens the runs stored in the data directory, and looks up the table's first root. */
     void begin(FileSystem files, Path index) throws IOException {
         findNextRoot();
-        RunFiles kept = new RunFiles(files, index, name);
+        RunFiles storedFiles = new RunFiles(files, index, name);
         for (int attempt = 1; ; attempt++) {
             try {
-                stored = kept.load(state.ledger(), end.blocks(), false);
+                stored = storedFiles.load(state.ledger(), end.blocks(), false);
                 return;
             } catch (CorruptRunException e) {
-                // A writer may have replaced a run since its list was read.
+                // Retry: the writer may have replaced a run file after RUNS was read.
                 if (attempt == 3) {
-                    storedDamage = e;
+                    storedCorruption = e;
                     return;
                 }
             }
@@ -109,7 +119,7 @@ final class TableAudit {
         byte[] key = StateTable.key(name);
         root = null;
         try (EntryCursor at = state.index().cursor(SystemTables.STATE)) {
-            // Newer revisions come first in the index.
+            // The index sorts a key's revisions newest first, so seeking backwards finds the next newer one.
             while (root == null
                     && at.seekBefore(key, rootSequence)
                     && Arrays.equals(key, 0, key.length, at.keyArray(), at.keyOffset(), at.keyOffset() + at.keyLength())
@@ -117,26 +127,29 @@ final class TableAudit {
                 rootSequence = at.sequence();
                 IndexValue value = IndexValue.decode(at);
                 StateRoot found = StateTable.parse(value.read(state.ledger())).root();
-                // A root that covers blocks after the end breaks the rules.
+                // Skip a root that covers blocks beyond the end. checkRules reports it.
                 root = found == null || found.blocks() > end.blocks() ? null : found;
             }
         }
     }
 
-    /** After how many blocks there is something to compare, or {@link #NEVER}. */
+    /** Returns the block count at which the next root or the stored runs must be compared, or {@link #NEVER}. */
     long due() {
         return Math.min(
                 root == null ? NEVER : root.blocks(),
                 stored == null ? NEVER : stored.point().blocks());
     }
 
-    /** Checks whether the table's next entry of {@code _state} was allowed. */
-    void checkRules(LedgerBlock block, int number, StateTable.Place place) throws IOException {
+    /**
+     * Checks that the table's next {@code _state} entry, at index {@code number} in the block, obeys the ledger's rules
+     * for roots. A violation is recorded for {@link #report}.
+     */
+    void checkRules(LedgerBlock block, int number, StateTable.Place shardPosition) throws IOException {
         StateTable.Entry entry = StateTable.parse(block.value(number).value());
         StateRoot written = entry.root();
         String problem = written == null
                 ? null
-                : StateTable.problem(last, written, block.header().height(), place);
+                : StateTable.problem(last, written, block.header().height(), shardPosition);
         long sequence = block.header().firstSequence() + number;
         if (problem != null && sequence <= falseSequence) {
             falseSequence = sequence;
@@ -145,7 +158,9 @@ final class TableAudit {
         last = entry;
     }
 
-    /** Takes the table's next entry. Returns the heap that it takes until it is sorted. */
+    /**
+     * Buffers the record of the table's next entry. Returns the heap bytes that it takes until it is sorted into a run.
+     */
     long add(LedgerBlock block, int number, EntryLeaf leaf, byte[] entryHash) {
         long height = block.header().height();
         byte[] position = StateTree.position(leaf.key(), height, block.header().firstSequence() + number);
@@ -160,14 +175,14 @@ final class TableAudit {
     }
 
     /**
-     * Whether the waiting records complete a large run. Sorting them now leaves few small runs, which would be merged
-     * again.
+     * Returns whether the buffered records complete a large run. Sorting them at that point leaves few small runs that
+     * must be merged again.
      */
     boolean completesLargeRun() {
         return runSet.entries() % RunMerger.LARGE + waiting.size() >= RunMerger.LARGE;
     }
 
-    /** Moves the waiting records into runs. */
+    /** Sorts the buffered records into runs. */
     void sortWaiting(LedgerPoint point) throws IOException {
         if (!waiting.isEmpty()) {
             extend(point, runSet.entries() - mergedEntries >= UNMERGED_ENTRIES_MAX);
@@ -186,9 +201,10 @@ final class TableAudit {
     }
 
     /**
-     * Compares all that is due at a point.
+     * Compares the rebuilt runs with the roots and stored runs that are due at this point of the scan.
      *
-     * @return whether this pass has more to compare. If not, a root may be left that needs {@link #rewind}
+     * @return whether this pass has more to compare. If not, a root may remain that needs a {@link #rewind} and another
+     *     pass
      */
     boolean compare(LedgerPoint point) throws IOException {
         if (runSet.entries() + waiting.size() > mergedEntries) {
@@ -229,7 +245,7 @@ final class TableAudit {
                 RunReader.check(run, offset -> {});
             }
         } catch (CorruptRunException e) {
-            storedDamage = e;
+            storedCorruption = e;
         } finally {
             stored = null;
             found.release();
@@ -240,7 +256,7 @@ final class TableAudit {
         return of.runs().stream().map(SortedRun::head).toList();
     }
 
-    /** Forgets all entries, for another pass from the first block. */
+    /** Discards the rebuilt runs, in preparation for another pass from block 0. */
     void rewind() {
         merger.discardEarly();
         runSet.release();
@@ -249,7 +265,7 @@ final class TableAudit {
         changedAt = 0;
     }
 
-    /** Adds what is wrong. */
+    /** Adds the table's first invalid root and any corruption of its stored runs to {@code failures}. */
     void report(List<Failure> failures) throws IOException {
         if (falseReason != null) {
             LedgerBlock block = state.ledger().bodyOfSequence(falseSequence);
@@ -260,12 +276,12 @@ final class TableAudit {
                     SystemTables.STATE,
                     StateTable.key(name)));
         }
-        if (storedDamage != null) {
-            failures.add(RunFiles.failure(name, storedDamage));
+        if (storedCorruption != null) {
+            failures.add(RunFiles.failure(name, storedCorruption));
         }
     }
 
-    /** Ends the merges, and closes the files. */
+    /** Cancels the merges, and releases all runs. */
     void close() {
         merger.stop();
         merger.discardEarly();

@@ -13,19 +13,25 @@ import java.util.List;
 import java.util.function.LongConsumer;
 
 /**
- * Reads the entries of one table from the ledger, and adds them to a {@link RunSet}. It needs no value, so erasures do
- * not concern it.
+ * Reads the entries of one proved table from the ledger, and merges them into a {@link RunSet}. Runs contain no values,
+ * so erasures do not affect them.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 record TableEntryReader(TableScanner scanner, TableName table, RunMerger merger) {
-    /** A step ends after this many entries of the table. That limits the files that one merge reads. */
+    /**
+     * A call of {@link #step} ends after this many of the table's entries. This limits the number of files that one
+     * merge reads.
+     */
     private static final long STEP_ENTRIES_MAX = 48L * RunMerger.LARGE;
 
-    /** A step also ends after about this much of the ledger, so that other tables get their turn. */
+    /**
+     * A call of {@link #step} also ends after about this many bytes of the ledger, so that other tables are not
+     * starved.
+     */
     private static final long STEP_BYTES_MAX = 512 << 20;
 
-    /** At most about this many bytes of positions are sorted in memory. */
+    /** The approximate limit, in bytes, for the record positions that are sorted in memory at once. */
     private static final long SORTED_BYTES_MAX = 4 << 20;
 
     private TableScanner.Part read(LedgerPoint from, LedgerPoint end) throws IOException {
@@ -34,16 +40,21 @@ record TableEntryReader(TableScanner scanner, TableName table, RunMerger merger)
     }
 
     /**
-     * Adds some of the blocks that some runs lack. The caller releases both the result and the old runs.
+     * Returns the runs after adding a bounded number of further blocks to {@code old}. The caller must release both the
+     * result and the old runs.
      *
-     * @param blocks where to end at the latest
-     * @param reusable as for {@link RunMerger#grow}
+     * @param blocks the block count at which to stop at the latest
+     * @param reusable other runs of this table, which are reused if their span matches
      */
     RunSet step(RunSet old, long blocks, List<SortedRun> reusable) throws IOException {
         return step(old, blocks, reusable, passed -> {});
     }
 
-    /** @param progress gets the number of the ledger's entries that the step has passed */
+    /**
+     * Extends the runs like {@link #step(RunSet, long, List)}, and reports its progress.
+     *
+     * @param progress receives the ledger sequence up to which the scan has advanced
+     */
     RunSet step(RunSet old, long blocks, List<SortedRun> reusable, LongConsumer progress) throws IOException {
         LedgerPoint end = scanner.pointAt(blocks);
         LedgerPoint point = old.point();
@@ -55,7 +66,7 @@ record TableEntryReader(TableScanner scanner, TableName table, RunMerger merger)
             long readEntries = 0;
             long readBytes = 0;
             while (point.blocks() < blocks && readEntries < STEP_ENTRIES_MAX && readBytes < STEP_BYTES_MAX) {
-                // A part that ends with a large run leaves few small ones, which would be merged again.
+                // Sort as soon as a large run is complete, which leaves few small runs that must be merged again.
                 if (runSet.entries() % RunMerger.LARGE + added.size() >= RunMerger.LARGE
                         || addedBytes >= SORTED_BYTES_MAX) {
                     RunSet before = runSet;
@@ -86,7 +97,10 @@ record TableEntryReader(TableScanner scanner, TableName table, RunMerger merger)
         }
     }
 
-    /** The point before the first block with an entry of the table, or after this many blocks if that is earlier. */
+    /**
+     * Returns the start of the first block at or after {@code from} that contains an entry of the table, or the end of
+     * the first {@code blocks} blocks if that is earlier.
+     */
     LedgerPoint unchangedUntil(LedgerPoint from, long blocks) throws IOException {
         LedgerPoint end = scanner.pointAt(blocks);
         LedgerPoint point = from;

@@ -39,23 +39,34 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One proved table: writes its roots, confirms them, and answers questions. A root is written only for a table that has
- * changed, and at most once in {@link Options#rootPauseMillis}. So asking does not make an idle ledger grow.
+ * Serves the state proofs of one proved table: keeps its runs up to date, writes its roots to {@code _state}, and has
+ * them confirmed in signed checkpoints. A root is written only if the table has changed, and requests cause at most one
+ * per {@link Options#rootPauseMillis}. So queries do not make an idle ledger grow.
  *
- * <p>Threading: any thread. One at a time builds; proofs from the last confirmation do not wait for it.
+ * <p>Threading: thread-safe. One thread at a time updates the runs. Proofs from the cached confirmation do not wait for
+ * it.
  */
 final class TableProver {
     private static final Logger LOG = LoggerFactory.getLogger(TableProver.class);
 
-    /** The leader writes a root after this many entries of the ledger. */
+    /**
+     * The leader writes a new root for a changed table once the ledger has grown by this many entries since the last
+     * one.
+     */
     private static final long ROOT_ENTRIES = 100_000;
 
-    /** If the runs lack more entries, a request waits for them only if that takes seconds. */
+    /**
+     * If the runs lag by more ledger entries than this, a request waits for them only if catching up takes just a few
+     * seconds.
+     */
     private static final long WAITED_ENTRIES_MAX = 500_000;
 
-    private static final long PATIENCE_SECONDS = 10;
+    private static final long LOCK_TIMEOUT_SECONDS = 10;
 
-    /** How often a request looks for a root that is new enough. Another member's may come before its own. */
+    /**
+     * The maximum number of attempts by a request to get a sufficiently recent root. An attempt can fail because
+     * another member commits an older root first.
+     */
     private static final int ATTEMPTS = 8;
 
     private final LedgerState state;
@@ -70,45 +81,62 @@ final class TableProver {
 
     private final Lag lag;
 
-    /** Until the first root, the sequence at which proofs were switched on; then 0. */
+    /**
+     * The sequence of the entry that switched proofs on, while the table has no root yet; afterwards 0. The initial
+     * build up to that sequence causes no backpressure.
+     */
     private volatile long firstBuildEnd;
 
     /**
-     * Held by a request until its confirmation is signed, so that those behind it share that. Taken before the lock.
+     * Held by a request until its confirmation is signed, so that the requests queued behind it can reuse the
+     * signature. Lock order: before {@link #lock}.
      */
     private final ReentrantLock confirming = new ReentrantLock(true);
 
-    /** The most blocks that a request has needed. */
+    /** The largest block count that any request has needed so far. */
     private final AtomicLong neededMax = new AtomicLong();
 
-    // Changed under the lock.
+    // The following fields are modified only while holding the lock.
     private final TableRuns runs;
     private final StateRootChecker roots;
     private volatile long rootSeenAt;
     private volatile boolean rootSeen;
     private boolean hasSeenAllRoots;
 
-    /** The last confirmation. It is a user of its runs. Guarded by this object. */
+    /**
+     * The cached confirmation from which proofs are served, or null. It holds a reference to its runs. Guarded by this
+     * object's monitor.
+     */
     private @Nullable PageProver served;
 
-    /** Counts the changes of {@link #served}. Guarded by this object. */
+    /** Incremented whenever {@link #served} is replaced or invalidated. Guarded by this object's monitor. */
     private long servingEpoch;
 
-    /** Whether the runs wait for the root of another member. */
+    /**
+     * Whether the runs are held back until the next root, usually the leader's, arrives. Their lag then causes no
+     * backpressure.
+     */
     private volatile boolean awaitsRoot;
 
-    /** Whether a request was sent away because the runs were far behind. */
+    /**
+     * Whether a request was rejected as pending. The background task then catches up and writes a root for its retry.
+     */
     private volatile boolean requestWaits;
 
-    /** Whether the background work moves the runs forward. See {@link #mayAdvance}. */
+    /** Whether the background task extends the runs, as decided by {@link #mayAdvance}. */
     private volatile boolean advancing;
 
-    /** Set while the newest root is checked and is the table's state. */
+    /**
+     * Non-null if the last background round found the newest root checked and still current, so that later rounds can
+     * skip this table.
+     */
     private volatile @Nullable Idle idle;
 
     /**
-     * @param sequence of the table's newest entry in {@code _state}
-     * @param entries the table has not changed before this sequence
+     * The state in which the table was found to need no background work.
+     *
+     * @param sequence the sequence of the table's newest entry in {@code _state}
+     * @param entries the table has no entry between its root and this ledger sequence (exclusive)
      */
     private record Idle(long sequence, long entries) {}
 
@@ -139,7 +167,10 @@ final class TableProver {
         this.rootSeenAt = clock.nanos();
     }
 
-    /** Does work under the lock, which the caller has taken. Damaged runs are built again later. */
+    /**
+     * Runs {@code work}, and then releases {@link #lock}, which the caller has acquired. If the work finds corrupt
+     * runs, they are discarded, to be rebuilt later.
+     */
     private <T extends @Nullable Object> T unlockAfter(Work<T> work) throws IOException {
         try {
             merger.checkRunning();
@@ -159,9 +190,13 @@ final class TableProver {
         return unlockAfter(work);
     }
 
+    /**
+     * Acquires a lock for a request. After a timeout or an interrupt, it fails with an exception that tells the client
+     * to retry.
+     */
     void lockSoon(ReentrantLock awaited) throws CheckpointPendingException {
         try {
-            if (!awaited.tryLock() && !awaited.tryLock(PATIENCE_SECONDS, TimeUnit.SECONDS)) {
+            if (!awaited.tryLock() && !awaited.tryLock(LOCK_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
                 throw pending();
             }
         } catch (InterruptedException e) {
@@ -170,8 +205,11 @@ final class TableProver {
         }
     }
 
-    /** As {@link #locked}, for a request, which must not wait for long. */
-    private <T extends @Nullable Object> T soon(Work<T> work) throws IOException {
+    /**
+     * Runs {@code work} under {@link #lock} for a request. Fails with a {@link CheckpointPendingException} if the lock
+     * times out, or the runs are too far behind the ledger.
+     */
+    private <T extends @Nullable Object> T lockedForRequest(Work<T> work) throws IOException {
         lockSoon(lock);
         return unlockAfter(() -> {
             if (runs.entriesBehind() > WAITED_ENTRIES_MAX && !lag.measureWhetherShort()) {
@@ -187,8 +225,8 @@ final class TableProver {
                 + runs.reached() + " of the ledger's " + state.entries() + " entries are read. Try again later.");
     }
 
-    private void reset(CorruptRunException damage) throws IOException {
-        LOG.warn("the runs of proved table '{}' are built again: {}", table, damage.getMessage());
+    private void reset(CorruptRunException corruption) throws IOException {
+        LOG.warn("the runs of proved table '{}' are built again: {}", table, corruption.getMessage());
         idle = null;
         serve(null);
         roots.clear();
@@ -205,24 +243,28 @@ final class TableProver {
         return entry;
     }
 
-    /** Checks the new roots, and returns the table's newest entry in {@code _state}. */
-    private Revision follow() throws IOException {
-        return follow(Long.MAX_VALUE);
+    /** Checks all new roots against this node's runs, and returns the table's newest entry in {@code _state}. */
+    private Revision checkNewRoots() throws IOException {
+        return checkNewRoots(Long.MAX_VALUE);
     }
 
-    /** As {@link #follow()}, for the roots of at most this many blocks. */
-    private Revision follow(long blocks) throws IOException {
+    /**
+     * Checks the new roots that cover at most {@code blocks} blocks, and returns the table's newest entry in
+     * {@code _state}.
+     */
+    private Revision checkNewRoots(long blocks) throws IOException {
         Revision entry = entry();
         if (roots.follow(entry, blocks)) {
             serve(null);
             rootSeenAt = clock.nanos();
-            rootSeen = hasSeenAllRoots; // A root that was there at the open may be old.
+            rootSeen = hasSeenAllRoots; // A root that already existed at startup may be old, so it does not start the
+            // pause between roots.
         }
         hasSeenAllRoots |= roots.waitingBlocks() == StateRootChecker.NO_ROOT_WAITS;
         return entry;
     }
 
-    /** Whether the newest true root is the table's state after this many blocks. */
+    /** Returns whether the newest checked root still describes the table after {@code blocks} blocks. */
     private boolean isCurrent(long blocks) throws IOException {
         return roots.validFor(roots.newestSequence(), blocks) >= blocks;
     }
@@ -231,7 +273,10 @@ final class TableProver {
         return rootSeen ? Math.min(pauseNanos, rootSeenAt + pauseNanos - clock.nanos()) : 0;
     }
 
-    /** Writes a root of at least this many blocks, unless another member writes one first. */
+    /**
+     * Commits a root that covers at least {@code blocks} blocks, unless the table has no entries beyond its last root.
+     * Losing the race against another member's root is not an error.
+     */
     private void writeRoot(Revision entry, long blocks) throws IOException {
         RunSet runSet = runs.reach(blocks);
         StateRoot previous = StateRootChecker.parse(entry).root();
@@ -251,25 +296,28 @@ final class TableProver {
         } catch (RefusedException e) {
             LOG.debug("a root or a switch of table '{}' came first: {}", table, e.getMessage());
         }
-        Revision unused = follow();
+        Revision unused = checkNewRoots();
     }
 
-    /** Checks the roots that the runs have reached, and returns the table's newest entry in {@code _state}. */
-    private Revision followReached() throws IOException {
-        Revision entry = follow(runs.tip().point().blocks());
+    /**
+     * Checks the new roots that the runs have already reached, and returns the table's newest entry in {@code _state}.
+     */
+    private Revision checkReachedRoots() throws IOException {
+        Revision entry = checkNewRoots(runs.tip().point().blocks());
         firstBuildEnd = StateRootChecker.parse(entry).root() == null ? entry.sequence() : 0;
         return entry;
     }
 
     /**
-     * Moves the runs towards this many blocks, but no further than the next root. Returns whether they were not there
-     * yet. Call {@link #followReached} first.
+     * Extends the runs towards {@code blocks} blocks, but not beyond the next unchecked root. Returns false if they
+     * were there already. Call {@link #checkReachedRoots} first.
      */
     private boolean step(long blocks) throws IOException {
         long stop = Math.min(blocks, roots.waitingBlocks());
         boolean behind = runs.tip().point().blocks() < stop;
         if (behind) {
-            boolean unused = isCurrent(stop); // Finds the first change since the root while its block is in the cache.
+            boolean unused = isCurrent(
+                    stop); // Locate the table's first change after the root now, while that block is still cached.
             runs.step(stop);
         }
         return behind;
@@ -282,8 +330,9 @@ final class TableProver {
     }
 
     /**
-     * Whether the runs may follow the ledger. They are never split, so a root that arrives after they have passed it is
-     * computed from the runs of the root before. Without those, they wait for the next root unless they are far behind.
+     * Returns whether the background task may extend the runs. Runs cannot shrink, so a root that arrives after they
+     * have passed it must be recomputed from the runs of the previous root. If there are none, the runs wait for the
+     * next root, unless they are far behind or this node needs to write one.
      */
     private boolean mayAdvance(Revision entry, boolean writesRoots) throws IOException {
         return roots.newestSequence() >= 0
@@ -294,11 +343,11 @@ final class TableProver {
     }
 
     /**
-     * Where the background work continues, as {@link TableScanner#next}; empty if there is nothing to do. It takes no
-     * lock, and reads no file.
+     * Returns the ledger sequence at which the background scan resumes for this table ({@link TableScanner#next});
+     * empty if there is nothing to do. Takes no lock, and reads no block.
      *
-     * @param sequence of the table's newest entry in {@code _state}
-     * @param roundEnd the number of entries that the work is about
+     * @param sequence the sequence of the table's newest entry in {@code _state}
+     * @param roundEnd the ledger's entry count that the current round aims for
      */
     OptionalLong nextWork(long sequence, long roundEnd) throws IOException {
         Idle since = idle;
@@ -312,39 +361,41 @@ final class TableProver {
     }
 
     /**
-     * Does a part of the background work, and returns whether there is more at once.
+     * Does a bounded amount of background work: checks new roots, extends the runs, and writes a root if one is due.
+     * Returns whether more work is ready.
      *
-     * @param writesRoots whether this database writes the roots that nobody asks for
-     * @param until how far this call reads the ledger
-     * @param roundEnd how many entries the runs must have passed before a root is written
-     * @param tryBeginRoot is called before a root is written; false puts that off until the next call
+     * @param writesRoots whether this node writes the periodic roots, which no request has asked for
+     * @param until the point up to which this call reads the ledger
+     * @param roundEnd the ledger's entry count that the runs must reach before a root is written
+     * @param tryBeginRoot called before a root is written; false defers the root to a later call
      */
     boolean maintain(boolean writesRoots, LedgerPoint until, long roundEnd, BooleanSupplier tryBeginRoot)
             throws IOException {
         return locked(() -> {
             idle = null;
-            Revision entry = followReached();
+            Revision entry = checkReachedRoots();
             boolean waited = !advancing;
             advancing = mayAdvance(entry, writesRoots);
             awaitsRoot = !advancing;
             if (waited || !advancing) {
-                return advancing; // The next round gives it its place in the shared scan.
+                return advancing; // If the runs may advance, the next round adds this table to the shared scan at the
+                // right position.
             }
             for (long root = roots.waitingBlocks(); step(until.blocks()); root = roots.waitingBlocks()) {
-                entry = followReached();
+                entry = checkReachedRoots();
                 if (runs.tip().point().blocks() < Math.min(root, until.blocks()) || !mayAdvance(entry, writesRoots)) {
-                    return true; // The step was long, or its root cannot be used.
+                    return true; // The step hit its size limit, or the root that it reached did not match.
                 }
             }
             if (until.entries() < roundEnd) {
                 return true;
             }
-            entry = follow();
+            entry = checkNewRoots();
             if (isCurrent(until.blocks())) {
                 requestWaits = false;
                 idle = new Idle(entry.sequence(), roundEnd);
             } else if ((requestWaits || (writesRoots && isDue(entry))) && nanosUntilNextRoot() <= 0) {
-                // A request that waits for the lock goes first. It probably writes a root itself.
+                // Yield to a request that is waiting for the lock. It will probably write a root itself.
                 if (lock.hasQueuedThreads() || !tryBeginRoot.getAsBoolean()) {
                     return true;
                 }
@@ -355,14 +406,17 @@ final class TableProver {
         });
     }
 
-    /** Does a part of the work for a root that covers this many blocks. Returns whether there is more. */
+    /**
+     * Does a bounded amount of the work towards a root that covers {@code blocks} blocks. Returns false once that root
+     * has been proposed or already exists.
+     */
     boolean build(long blocks) throws IOException {
         return locked(() -> {
-            Revision unused = followReached();
+            Revision unused = checkReachedRoots();
             if (step(blocks)) {
                 return true;
             }
-            Revision entry = follow();
+            Revision entry = checkNewRoots();
             if (!isCurrent(blocks)) {
                 writeRoot(entry, state.published().blocks());
             }
@@ -374,12 +428,15 @@ final class TableProver {
         return table;
     }
 
-    /** As {@link TableRuns#reached}. */
+    /** Returns the ledger sequence (exclusive) up to which the runs are built. */
     long reached() {
         return runs.reached();
     }
 
-    /** As a {@link Lag.Position}. */
+    /**
+     * Returns the ledger sequence from which this table's lag is measured ({@link Lag.Position}). It is
+     * {@link Lag#BLOCKED} during the initial build, and {@code Long.MAX_VALUE} while the runs wait for a root.
+     */
     long position() throws IOException {
         if (awaitsRoot) {
             return Long.MAX_VALUE;
@@ -387,14 +444,18 @@ final class TableProver {
         return state.scanner().nextKnown(table, runs.reached()) < firstBuildEnd ? Lag.BLOCKED : runs.position();
     }
 
-    /** As {@link MergeProgress#lateSeconds}. */
+    /** Returns the seconds of work by which this table's large merges lag behind its writers. */
     double mergeLagSeconds() throws IOException {
         return awaitsRoot ? 0 : runs.mergeLagSeconds();
     }
 
     // ---- Proofs
 
-    /** @param needed the proof must confirm at least this many blocks */
+    /**
+     * Builds one page of a state proof, first writing and confirming a new root if necessary.
+     *
+     * @param needed the minimum block count that the confirmation must cover
+     */
     StateProof prove(StateQuestion question, int limit, long needed, Runnable beforeReading) throws IOException {
         PageProver prover = confirmed(needed, false);
         try {
@@ -411,7 +472,8 @@ final class TableProver {
         } catch (CorruptRunException e) {
             return locked(() -> {
                 if (!isServed(prover)) {
-                    throw pending(); // Somebody else has met the damage, or a merge will.
+                    throw pending(); // These runs are no longer served. Either another thread has found the corruption,
+                    // or the next merge will.
                 }
                 throw e;
             });
@@ -419,8 +481,9 @@ final class TableProver {
     }
 
     /**
-     * The last confirmation if it has a tail, unless this request must write the next root. The caller releases its
-     * runs.
+     * Returns a confirmation for a get that may use a tail. That is the cached one if it has a tail, and no new root
+     * may be written yet or another request is already getting a confirmation. Otherwise this request gets one itself.
+     * The caller must release its runs.
      */
     PageProver lastOrNext(long needed, Predicate<PageProver> hasTail) throws IOException {
         PageProver last = nanosUntilNextRoot() > 0 || confirming.isLocked() ? served(1) : null;
@@ -433,7 +496,7 @@ final class TableProver {
         return confirmed(needed, true);
     }
 
-    /** Makes the next request sign a new confirmation. */
+    /** Drops a confirmation from the cache, so that the next request signs a new one. */
     synchronized void forget(PageProver prover) {
         if (isServed(prover)) {
             serve(null);
@@ -444,7 +507,10 @@ final class TableProver {
         return prover.equals(served);
     }
 
-    /** The last confirmation if it is new enough. The caller releases its runs. */
+    /**
+     * Returns the cached confirmation if it covers at least {@code needed} blocks, and otherwise null. The caller must
+     * release its runs.
+     */
     private synchronized @Nullable PageProver served(long needed) {
         if (served == null || served.blocks() < needed) {
             return null;
@@ -465,7 +531,10 @@ final class TableProver {
         return servingEpoch;
     }
 
-    /** Serves a confirmation, unless a newer root, damage or the close has come while it was signed. */
+    /**
+     * Caches a confirmation, unless the cache was invalidated while it was being signed: by a newer root, by corruption
+     * or by closing.
+     */
     private synchronized void serveIfCurrent(PageProver prover, long epoch) {
         if (epoch == servingEpoch) {
             RunSet unused = prover.runSet().retain();
@@ -473,7 +542,13 @@ final class TableProver {
         }
     }
 
-    /** @param mayLag whether the last root will do if the next one is not due yet. The caller releases the runs */
+    /**
+     * Returns a confirmation that covers at least {@code needed} blocks, writing and signing a new root if necessary.
+     * The caller must release its runs.
+     *
+     * @param mayLag whether to return a confirmation of the last root, with fewer blocks, instead of waiting until the
+     *     next root is allowed
+     */
     PageProver confirmed(long needed, boolean mayLag) throws IOException {
         PageProver prover = served(needed);
         TooEarly pause = null;
@@ -499,27 +574,28 @@ final class TableProver {
             PageProver shared = served(needed);
             return shared != null
                     ? new Confirmed(shared)
-                    : soon(() -> attempt(needed, waited, mayLag)).run();
+                    : lockedForRequest(() -> attempt(needed, waited, mayLag)).run();
         } finally {
             confirming.unlock();
         }
     }
 
     /**
-     * Does the part of an attempt that needs {@link #lock}, and returns the rest. That may wait for a signer, which
-     * must not hold up the background work.
+     * Runs the part of a confirmation attempt that needs {@link #lock}, and returns the remainder, which the caller
+     * runs after unlocking. The remainder may wait for a signer, and so must not block the background task.
      *
-     * @param waited the pause that the caller has just made, if any
+     * @param waited the pause that the caller has just completed, or null
      */
     private Work<ConfirmationAttempt> attempt(long needed, @Nullable TooEarly waited, boolean mayLag)
             throws IOException {
-        Revision entry = follow();
+        Revision entry = checkNewRoots();
         if (!isCurrent(needed)) {
             long pause = waited != null && waited.rootSequence() == entry.sequence() ? 0 : nanosUntilNextRoot();
             if (pause > 0) {
                 return mayLag && isCurrent(1) ? attempt(1, waited, false) : () -> new TooEarly(entry.sequence(), pause);
             }
-            // Under heavy load, the request does not also wait for what was written after it came.
+            // If the runs are far behind, cover only what requests have needed, instead of also waiting for later
+            // writes.
             writeRoot(
                     entry,
                     runs.entriesBehind() > RunMerger.LARGE
@@ -541,7 +617,9 @@ final class TableProver {
         return () -> new Confirmed(sign(runSet, confirmation, blocks, epoch));
     }
 
-    /** Signs a confirmation, and keeps it for later requests. The caller's use of the runs passes to the result. */
+    /**
+     * Signs a confirmation, and caches it for later requests. The caller's reference to the runs passes to the result.
+     */
     private PageProver sign(RunSet runSet, StateConfirmation confirmation, long blocks, long epoch) throws IOException {
         try {
             Checkpoint signed = signing.confirm(confirmation, blocks);
@@ -556,13 +634,14 @@ final class TableProver {
     }
 
     /**
-     * Checks what another member confirms.
+     * Checks a confirmation that another member wants cosigned.
      *
-     * @throws CannotSignException unless this database has computed the same root, and the table has not changed
+     * @throws CannotSignException unless this node has computed the same root, and the table is unchanged up to the
+     *     confirmed block count
      */
     void requireTrue(StateConfirmation confirmation) throws IOException {
-        long valid = soon(() -> {
-            Revision unused = follow();
+        long valid = lockedForRequest(() -> {
+            Revision unused = checkNewRoots();
             return roots.validFor(confirmation.sequence(), confirmation.blocks());
         });
         if (valid < confirmation.blocks()) {
@@ -574,7 +653,10 @@ final class TableProver {
         }
     }
 
-    /** Checks the run files that are in use but not listed in {@code RUNS}. Returns the first corruption, or null. */
+    /**
+     * Verifies the run files that are in use but not listed in {@code RUNS}. Returns the first corruption found, or
+     * null.
+     */
     @Nullable
     CorruptRunException checkUnsavedFiles() throws IOException {
         List<SortedRun> unsaved;
@@ -596,18 +678,25 @@ final class TableProver {
         }
     }
 
-    /** As {@link StateRootChecker#problem}. */
+    /**
+     * Returns a description of a root that does not match this node's runs, or null if there is none or a later one
+     * matched.
+     */
     @Nullable
     String problem() {
         return roots.problem();
     }
 
-    /** Makes the work that is under way end soon. */
+    /** Cancels the work in progress, without waiting for it. */
     void stop() {
         merger.stop();
     }
 
-    /** As {@link TableRuns#close}. */
+    /**
+     * Cancels the work in progress, and releases all runs.
+     *
+     * @param keep whether to save the runs for the next open. Otherwise their files are deleted
+     */
     void close(boolean keep) throws IOException {
         stop();
         lock.lock();

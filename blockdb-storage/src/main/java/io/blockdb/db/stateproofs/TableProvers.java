@@ -51,25 +51,33 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The proved tables of an open database. They follow the ledger, so a write does nothing for them, and their failures
- * stop only proofs of state. Once a second, a duty moves those that have changed forward in one {@link SharedScan}. It
- * starts when the ledger reaches the level that has proved tables. Writers are slowed if it falls seconds behind
+ * Manages the proved tables of an open database, and is the entry point for state proofs. Their runs are built
+ * asynchronously from the ledger, so they add no work to the write path, and their failures stop only state proofs.
+ *
+ * <p>Once a second, a background task updates the tables that have changed, in one {@link SharedScan}. It starts when
+ * the ledger reaches the feature version for proved tables. If it falls seconds behind, writers get backpressure
  * ({@link Lag}).
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class TableProvers implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(TableProvers.class);
 
     private static final Duration INTERVAL = Duration.ofSeconds(1);
 
-    /** The largest run that stays in memory. Those of one table have at most about twice as much together. */
+    /**
+     * The size of the largest run that may stay in memory, in bytes. All in-memory runs of one table total at most
+     * about twice that.
+     */
     private static final long MEMORY_RUN_BYTES = 4 << 20;
 
-    /** The limit of the cached tails of all tables. */
+    /** The heap limit for the cached tails of all tables, in bytes. */
     private static final long TAILS_BYTES_MAX = 32 << 20;
 
-    /** See {@link RootQuota}. */
+    /**
+     * The number of entries by which the ledger may grow during a background round before the round stops writing roots
+     * ({@link RootQuota}).
+     */
     private static final long ROOT_LAG_MAX = 1000;
 
     private final LedgerState state;
@@ -82,13 +90,16 @@ public final class TableProvers implements AutoCloseable {
     private final Permission permission;
     private final @Nullable Replication replication;
 
-    /** Changed while holding this object. */
+    /** The prover of each proved table. Modified only while holding this object's monitor. */
     private final Map<TableName, TableProver> tables = new ConcurrentHashMap<>();
 
     private final Map<TableProver, TailProver> tails = new ConcurrentHashMap<>();
     private final Cache<TailProver, TailProver.Tail> lastTails;
 
-    /** A table that fails must not slow down the others, so the pause does not grow. One merge is a long step. */
+    /**
+     * The background task. It retries without exponential backoff, so that one failing table does not delay the others.
+     * It counts as stuck only after an hour, because one merge can take long.
+     */
     private final Duty duty = new Duty("proofs", "preparing state proofs", this::round)
             .every(INTERVAL)
             .retryAfter(INTERVAL, INTERVAL)
@@ -102,21 +113,22 @@ public final class TableProvers implements AutoCloseable {
     private volatile boolean closed;
 
     /**
-     * {@link #tables} reflects the entries of {@code _state} before this sequence. Empty while the next round must list
-     * the tables again: at the start, after a failure, and after a table was found switched off. Only {@link #round}
-     * changes it.
+     * The ledger sequence (exclusive) up to which {@link #tables} reflects {@code _state}. Empty if the next round must
+     * list the tables again: at startup, after a failure, and after a table was found switched off. Only {@link #round}
+     * modifies it.
      */
     private volatile OptionalLong listedUntil = OptionalLong.empty();
 
     /**
-     * For each proved table, the sequence of its newest entry in {@code _state} at the last listing. Only for
-     * {@link #round}.
+     * For each proved table, the sequence of its newest entry in {@code _state} when the tables were last listed. Used
+     * only by {@link #round}.
      */
     private Map<TableName, Long> newestStateEntries = Map.of();
 
     /**
-     * Lets a round write roots until the ledger has grown far beyond the round's end. A root covers the present, so
-     * each table would then read the new part by itself. The first root always passes.
+     * Stops a background round from writing further roots once the ledger has grown far beyond the round's target. A
+     * root covers the whole current ledger, so each table would then scan the new blocks separately. The round's first
+     * root is always allowed.
      */
     private final class RootQuota {
         private final long roundEnd;
@@ -133,13 +145,18 @@ public final class TableProvers implements AutoCloseable {
         }
     }
 
-    /** Tells whether the ledger may get a root now. */
+    /** Decides whether the background task may write a root to the ledger now. */
     @FunctionalInterface
     public interface Permission {
         boolean mayWriteRoot() throws IOException;
     }
 
-    /** @param replication null if the database is written through its engine only */
+    /**
+     * Creates the provers without starting their background task.
+     *
+     * @param replication null if the database is written only through its engine, in which case it gives no state
+     *     proofs
+     */
     public TableProvers(
             DataDirectory directory,
             Options options,
@@ -161,7 +178,10 @@ public final class TableProvers implements AutoCloseable {
         this.lag = new Lag(state::entries, this::position, this::mergeLagSeconds, duty);
     }
 
-    /** Begins the background work. */
+    /**
+     * Registers the background task. In a writable database, it starts once the ledger's feature version allows proved
+     * tables.
+     */
     public void begin() {
         state.duties().add(duty);
         if (replication != null) {
@@ -177,7 +197,9 @@ public final class TableProvers implements AutoCloseable {
         }
     }
 
-    /** Moves the tables towards the entries that the ledger has now. */
+    /**
+     * Runs one round of the background task, which advances all proved tables towards the current end of the ledger.
+     */
     private StepResult round() throws IOException {
         long roundEnd = state.entries();
         IOException listingFailure = null;
@@ -221,7 +243,10 @@ public final class TableProvers implements AutoCloseable {
         }
     }
 
-    /** How far the slowest table is, as a {@link Lag.Position}. An entry that may switch a table on is work, too. */
+    /**
+     * Returns the ledger sequence that the slowest table has reached, as a {@link Lag.Position}. An unprocessed
+     * {@code _state} entry counts as backlog too, because it may switch on another table.
+     */
     private long position() throws IOException {
         if (state.level() < StateTable.LEVEL) {
             return Long.MAX_VALUE;
@@ -245,7 +270,10 @@ public final class TableProvers implements AutoCloseable {
         return seconds;
     }
 
-    /** What the runs of the slowest table lack. A reader does not open them. */
+    /**
+     * Returns the number of ledger entries by which the slowest table's runs lag. A read-only database does not open
+     * the runs, and reports the lag as unknown.
+     */
     private long entriesBehind() throws IOException {
         if (replication == null && state.level() >= StateTable.LEVEL) {
             return Duty.Backlog.UNKNOWN;
@@ -259,9 +287,10 @@ public final class TableProvers implements AutoCloseable {
     }
 
     /**
-     * Opens the tables that are proved now, and deletes the runs of all others.
+     * Opens a prover for each table that is currently proved, and deletes the runs of all other tables.
      *
-     * @param mayHaveStrayRuns whether there may be runs of tables that are not open
+     * @param mayHaveStrayRuns whether to look for run directories of tables that are not open, even if no table was
+     *     switched off
      */
     private synchronized void list(boolean mayHaveStrayRuns) throws IOException {
         Map<TableName, Long> found = new HashMap<>();
@@ -312,7 +341,10 @@ public final class TableProvers implements AutoCloseable {
         });
     }
 
-    /** The runs in memory of all tables take at most about half a memtable. */
+    /**
+     * Returns the size of the largest run that may stay in memory, in bytes. It is chosen so that the in-memory runs of
+     * all tables total at most about half a memtable.
+     */
     static long memoryBytes(Options options, int tables) {
         return Math.min(MEMORY_RUN_BYTES, options.memtableSizeLimit() / 4 / Math.max(1, tables));
     }
@@ -332,41 +364,57 @@ public final class TableProvers implements AutoCloseable {
         return open(table);
     }
 
-    /** As {@code ProvedTables.isProved}. */
+    /** Returns whether state proofs are switched on for a table. */
     public boolean isProved(TableName table) throws IOException {
         return StateRootChecker.parse(StateRootChecker.entryOf(state, table)).proved();
     }
 
-    /** As {@code ProvedTables.build}. */
+    /**
+     * Builds a table's runs in the calling thread, and writes a root that covers all writes completed before the call.
+     * If the runs are corrupt, it rebuilds them once.
+     */
     public void build(TableName table, CopyProgress progress) throws IOException {
         var end = state.published();
         TableProver prover = proverOf(table);
-        boolean damaged = false;
+        boolean foundCorrupt = false;
         for (boolean more = true; more; ) {
             try {
                 more = prover.build(end.blocks());
             } catch (CorruptRunException e) {
-                if (damaged) {
+                if (foundCorrupt) {
                     throw e;
                 }
-                damaged = true;
+                foundCorrupt = true;
             }
             progress.done(more ? Math.min(prover.reached(), end.entries()) : end.entries(), end.entries());
         }
     }
 
-    /** As {@code ProvedTables.prove}. */
+    /**
+     * Builds one page of the state proof for a query, waiting for a new root if necessary.
+     *
+     * @param beforeReading runs after that wait, and before the page's entries are loaded. It may run twice
+     */
     public StateProof prove(StateQuestion question, int limit, Runnable beforeReading) throws IOException {
         long needed = blocksNeeded(question);
         TableProver prover = proverOf(question.table());
         try {
             return prover.prove(question, limit, needed, beforeReading);
         } catch (CorruptRunException e) {
-            return prover.prove(question, limit, needed, beforeReading); // The runs are being built again.
+            return prover.prove(
+                    question,
+                    limit,
+                    needed,
+                    beforeReading); // The corrupt runs were discarded, and the retry rebuilds them.
         }
     }
 
-    /** As {@code ProvedTables.proveWithTail}. */
+    /**
+     * Proves the newest revision of a key with the last root and the entries after it (the tail), instead of waiting
+     * for a new root. Other queries get a page of one item without a tail.
+     *
+     * @param known the part of the tail that the client has already verified
+     */
     public TailedProof proveWithTail(StateQuestion question, TailedProof.Known known, Runnable beforeReading)
             throws IOException {
         if (question.kind() != StateQuestion.Kind.KEY || question.at().isPresent()) {
@@ -382,7 +430,10 @@ public final class TableProvers implements AutoCloseable {
         }
     }
 
-    /** The number of blocks that the answer must cover. */
+    /**
+     * Returns the minimum block count that the proof for a query must cover. Unless the query names one, that is all
+     * visible blocks.
+     */
     private long blocksNeeded(StateQuestion question) throws IOException {
         long blocks = state.published().blocks();
         long needed = question.at().orElse(question.atLeast() > 0 ? question.atLeast() : blocks);
@@ -398,10 +449,10 @@ public final class TableProvers implements AutoCloseable {
     }
 
     /**
-     * As {@code BlockDb.cosign}. A checkpoint with a confirmation or a count gets it only if this database says the
-     * same.
+     * Signs another member's checkpoint with this member's key. If it carries a root confirmation or an entry count,
+     * that statement is first checked against this member's own data.
      *
-     * @throws CannotSignException if it does not
+     * @throws CannotSignException if this member cannot confirm the statement or the tree
      */
     public Checkpoint cosign(Checkpoint other) throws IOException {
         EntryCount count = EntryCount.in(other);
@@ -431,21 +482,21 @@ public final class TableProvers implements AutoCloseable {
     }
 
     /**
-     * Verifies the run files that this database uses, but has not listed in {@code RUNS} yet. Only the writer knows
-     * them, so {@link StateAudit} cannot find them.
+     * Verifies the run files that this database uses, but has not listed in {@code RUNS} yet. {@link StateAudit} reads
+     * only that list, and so cannot find them.
      */
     public List<Failure> verifyUnsavedRuns() throws IOException {
         List<Failure> failures = new ArrayList<>();
         for (TableProver table : tables.values()) {
-            CorruptRunException damage = table.checkUnsavedFiles();
-            if (damage != null) {
-                failures.add(RunFiles.failure(table.table(), damage));
+            CorruptRunException corruption = table.checkUnsavedFiles();
+            if (corruption != null) {
+                failures.add(RunFiles.failure(table.table(), corruption));
             }
         }
         return failures;
     }
 
-    /** Describes a false root, or returns null. */
+    /** Returns a description of some table's root that does not match this node's runs, or null if there is none. */
     private @Nullable String falseRoot() {
         return tables.values().stream()
                 .map(TableProver::problem)
@@ -454,7 +505,10 @@ public final class TableProvers implements AutoCloseable {
                 .orElse(null);
     }
 
-    /** Ends the background work and saves the runs. A failure only makes the next open read more. */
+    /**
+     * Stops the background task, and saves each table's runs. A failure to save is only logged, because the next open
+     * rebuilds what is missing.
+     */
     @Override
     public void close() {
         duty.cancel();

@@ -12,14 +12,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The newest runs of a proved table, and the ones that the next open continues with.
+ * Holds the current sorted runs of a proved table (the <i>tip</i>), extends them, and periodically saves them so that
+ * the next open can resume from there.
  *
- * <p>Threading: one thread at a time, except for {@link #reached}, {@link #position} and {@link #mergeLagSeconds}.
+ * <p>Threading: not thread-safe, except for {@link #reached}, {@link #position} and {@link #mergeLagSeconds}.
  */
 final class TableRuns {
     private static final Logger LOG = LoggerFactory.getLogger(TableRuns.class);
 
-    /** After a crash, an open reads at most about this many entries again. */
+    /**
+     * The runs are saved after scanning this many ledger entries, which bounds the work to be repeated after a crash.
+     */
     private static final long UNSAVED_MAX = 1_000_000;
 
     private final LedgerState state;
@@ -31,13 +34,16 @@ final class TableRuns {
     private @Nullable RunSet saved;
     private volatile long reached;
 
-    /** As {@link #reached}, but it also moves during a step. */
+    /**
+     * The ledger sequence up to which the scan has advanced. Unlike {@link #reached}, it is also updated during a
+     * {@link #step}.
+     */
     private volatile long passed;
 
-    /** The number of the table's entries in the newest runs. */
+    /** The number of the table's entries in the current runs. */
     private volatile long merged;
 
-    /** Which part of the ledger's entries belonged to the table in the last step. */
+    /** The fraction of the scanned ledger entries that belonged to this table, in the last step that added any. */
     private volatile double share = 1;
 
     TableRuns(LedgerState state, RunFiles files, TableEntryReader reader) {
@@ -47,29 +53,32 @@ final class TableRuns {
         this.reader = reader;
     }
 
-    /** The number of the ledger's entries that the runs have passed. */
+    /** Returns the ledger sequence (exclusive) up to which the runs are built. */
     long reached() {
         return reached;
     }
 
-    /** The table's entries before this sequence are read. */
+    /** Returns a ledger sequence before which all of the table's entries have been read. */
     long position() throws IOException {
         return reader.scanner().nextKnown(table, passed);
     }
 
-    /** As {@link MergeProgress#lateSeconds}. */
+    /**
+     * Returns the seconds of work by which the table's large merges lag behind its writers. The number of unread
+     * entries is an estimate.
+     */
     double mergeLagSeconds() throws IOException {
         long known = merged;
         long unread = Math.max(0, state.entries() - reader.scanner().nextKnown(table, reached));
         return reader.merger().lateSeconds(known, known + (long) (share * unread));
     }
 
-    /** How many entries of the ledger the runs must still pass. */
+    /** Returns the number of ledger entries that must still be scanned to bring the runs up to date. */
     long entriesBehind() throws IOException {
         return reader.scanner().distance(table, tip().point().entries(), state.entries());
     }
 
-    /** The newest runs. They stay with this object. */
+    /** Returns the current runs, loading the saved ones on the first call. The caller gets no reference of its own. */
     RunSet tip() throws IOException {
         return tip != null ? tip : open();
     }
@@ -105,14 +114,17 @@ final class TableRuns {
         return next;
     }
 
-    /** Adds a part of what the runs lack of the first blocks. */
+    /** Extends the runs by a bounded amount towards {@code blocks} blocks, and saves them if that is due. */
     void step(long blocks) throws IOException {
         RunSet before = tip();
         moveTo(reader.step(before, blocks, List.of(), sequence -> passed = sequence));
         saveIfDue();
     }
 
-    /** The newest runs, with at least this many blocks. They stay with this object. */
+    /**
+     * Extends the runs until they cover at least {@code blocks} blocks, and returns them. The caller gets no reference
+     * of its own.
+     */
     RunSet reach(long blocks) throws IOException {
         while (tip().point().blocks() < blocks) {
             step(blocks);
@@ -121,8 +133,9 @@ final class TableRuns {
     }
 
     /**
-     * The runs after this many blocks; the caller releases them. Runs are never split, so the result is null if both
-     * the newest runs and the older ones have later entries.
+     * Returns the runs for the table's state after {@code blocks} blocks, which the caller must release. They are built
+     * from the current runs if possible, and otherwise from {@code older}. Runs cannot shrink, so the result is null if
+     * both contain later entries.
      */
     @Nullable
     RunSet after(long blocks, @Nullable RunSet older) throws IOException {
@@ -145,7 +158,8 @@ final class TableRuns {
     }
 
     /**
-     * The point before the table's next entry, or after this many blocks if that is earlier.
+     * Returns the start of the next block after {@code from} that changes the table, scanning no further than
+     * {@code blocks} blocks. The current runs advance over the unchanged blocks.
      *
      * @param count the number of the table's entries before {@code from}
      */
@@ -173,7 +187,7 @@ final class TableRuns {
     }
 
     /**
-     * The runs that have a file which {@code RUNS} does not name yet, or any more. The caller releases them.
+     * Returns the runs in use whose files {@code RUNS} does not list. The caller must release them.
      *
      * @param older the runs of the last root, or null
      */
@@ -187,7 +201,9 @@ final class TableRuns {
                 .toList();
     }
 
-    /** How many entries of the ledger the next open would pass again. */
+    /**
+     * Returns the number of ledger entries that the next open would have to scan again if the runs were not saved now.
+     */
     private long unsaved() throws IOException {
         return reader.scanner()
                 .distance(table, saved == null ? 0 : saved.point().entries(), reached);
@@ -201,7 +217,7 @@ final class TableRuns {
         saved = runSet.retain();
     }
 
-    /** Begins again with the first block, because the runs are damaged. */
+    /** Discards corrupt runs, including the saved ones, so that they are rebuilt from block 0. */
     void reset() throws IOException {
         moveTo(RunSet.empty(Ledger.GENESIS));
         if (saved != null) {
@@ -212,9 +228,9 @@ final class TableRuns {
     }
 
     /**
-     * Closes the files.
+     * Releases all runs.
      *
-     * @param keep whether the next open continues with them; otherwise they are deleted
+     * @param keep whether to save the runs for the next open. Otherwise their files are deleted
      */
     void close(boolean keep) throws IOException {
         try {

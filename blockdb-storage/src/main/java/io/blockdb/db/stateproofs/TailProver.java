@@ -26,19 +26,26 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers a get of one proved table with the last root and the entries since, where a page alone would wait for the
- * next root. Requests share the signed count and the receipts. It keeps no values.
+ * Proves a get in one proved table without waiting for a new root. The proof consists of a page from the last root and
+ * the <i>tail</i>: the receipts of the table's later entries, with a signed count that shows that none is missing.
+ * Requests share the count and the receipts. No values are cached.
  *
- * <p>Threading: any thread. One at a time extends the tail.
+ * <p>Threading: thread-safe. One thread at a time extends the tail.
  */
 final class TailProver {
-    /** The keys of a tail have at most this many bytes together. A receipt has its key twice, and in base64. */
+    /**
+     * The maximum total length of the keys in a tail, in bytes. It is low because each receipt contains its key twice,
+     * in base64.
+     */
     private static final int KEY_BYTES_MAX = 64 << 10;
 
-    /** A tail spans at most this much of the ledger, so that it is a short count for the other members. */
+    /**
+     * The maximum number of ledger bytes scanned for a tail, so that other members can quickly check its count before
+     * they cosign it.
+     */
     private static final long LEDGER_BYTES_MAX = EntryCounter.SHORT_BYTES / 2;
 
-    /** The heap of a receipt without its key and value: mostly two Merkle paths and a checkpoint. */
+    /** The heap usage of a receipt without its key and value, in bytes: mostly two Merkle paths and a checkpoint. */
     private static final int RECEIPT_BYTES = 2 << 10;
 
     private final LedgerState state;
@@ -46,14 +53,14 @@ final class TailProver {
     private final SigningService signing;
     private final ReentrantLock extending = new ReentrantLock();
 
-    /** The last tail of each table of the database. */
+    /** The most recent tail of each table, in a cache that all tables of the database share. */
     private final Cache<TailProver, Tail> lastTails;
 
     /**
-     * The entries of the table after a confirmation.
+     * The table's entries between a confirmed root and the point {@code end}.
      *
-     * @param bytes how much of the ledger was read to find them
-     * @param signed null if the tail has become too long
+     * @param bytes the number of ledger bytes that were scanned to find them
+     * @param signed the signed count of the entries; null if the tail has exceeded a size limit
      */
     record Tail(
             Checkpoint confirmation,
@@ -61,7 +68,7 @@ final class TailProver {
             List<ProvedTail.Entry> entries,
             long bytes,
             @Nullable Signed signed) {
-        /** Approximate heap that it takes once all its receipts are made. */
+        /** Returns the approximate heap usage of the tail, in bytes, once all its receipts have been created. */
         long memoryBytes() {
             return RECEIPT_BYTES
                     + entries.stream()
@@ -70,7 +77,12 @@ final class TailProver {
         }
     }
 
-    /** @param receipts without values, by their sequences. Each is made when a request lacks it */
+    /**
+     * The signed count of a tail's entries, with the proofs that requests share.
+     *
+     * @param rootPath the consistency proof from the confirmation's checkpoint to {@code count}
+     * @param receipts receipts without values, by sequence. Each is created when a request first needs it
+     */
     record Signed(Checkpoint count, List<Hash> rootPath, Map<Long, Receipt> receipts) {}
 
     TailProver(LedgerState state, TableProver prover, SigningService signing, Cache<TailProver, Tail> lastTails) {
@@ -80,10 +92,15 @@ final class TailProver {
         this.signing = signing;
     }
 
-    /** @param needed the proof must cover at least this many blocks */
+    /**
+     * Proves the newest revision of a key. If no usable tail exists, it waits for a new root instead.
+     *
+     * @param needed the minimum block count that the proof must cover
+     * @param known the part of the tail that the client has already verified, whose receipts can be omitted
+     */
     TailedProof prove(StateQuestion question, long needed, TailedProof.Known known, Runnable beforeReading)
             throws IOException {
-        // The second attempt has a new confirmation if the first one has outlived its key.
+        // If the key that signed the confirmation has been retired, the second attempt gets a new confirmation.
         for (int attempt = 0; attempt < 2; attempt++) {
             PageProver confirmed = question.atLeast() > 0
                     ? prover.confirmed(1, false)
@@ -113,7 +130,10 @@ final class TailProver {
         return tail != null && (tail.signed == null || tail.end.blocks() >= needed);
     }
 
-    /** A tail that has the needed blocks or is too long. Null if none can be signed for this confirmation now. */
+    /**
+     * Returns the confirmation's tail, extended to at least {@code needed} blocks, or marked as too long. Returns null
+     * if no count can be signed for this confirmation now.
+     */
     private @Nullable Tail extendedTo(PageProver confirmed, long needed) throws IOException {
         Tail tail = tailOf(confirmed);
         if (needsNoExtension(tail, needed)) {
@@ -140,9 +160,9 @@ final class TailProver {
         Checkpoint confirmation = confirmed.checkpoint();
         TableScanner scanner = state.scanner();
         LedgerPoint published = scanner.pointAt(state.published().blocks());
-        Revision unused = prover.entry(); // Fails if the proofs were switched off since the root.
+        Revision unused = prover.entry(); // Throws if the table's proofs were switched off after the root.
         if (published.blocks() < confirmation.treeSize()) {
-            return null; // Its last block was signed before readers could see it.
+            return null; // The confirmation's checkpoint covers a block that is not visible to readers yet.
         }
         LedgerPoint end = before == null ? scanner.pointAt(confirmed.blocks()) : before.end;
         List<ProvedTail.Entry> entries = new ArrayList<>(before == null ? List.of() : before.entries);
@@ -169,7 +189,8 @@ final class TailProver {
         Checkpoint count = signing.signCount(new EntryCount(
                 EntryCount.hashOf(prover.table()), confirmed.blocks(), published.blocks(), entries.size()));
         if (!keyOf(count).equals(keyOf(confirmation))) {
-            prover.forget(confirmed); // Verifiers no longer accept a retired key for the present.
+            prover.forget(
+                    confirmed); // The signing key has changed, and verifiers reject a retired key for current state.
             return null;
         }
         List<Hash> path =

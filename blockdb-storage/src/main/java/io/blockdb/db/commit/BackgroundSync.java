@@ -7,21 +7,22 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Syncs the ledger of a database whose writes return before they are synced: once an interval, and earlier if {@value
- * #BYTES} bytes were written since the last sync. The byte limit keeps each sync short. Otherwise a caller that has to
- * wait for a sync, such as the committer when a segment is full, would wait for the writes of a whole interval.
+ * The background fsync of a database that acknowledges writes before they are durable ({@code wal_sync_interval} above
+ * 0). Syncs the ledger once per interval, and earlier once {@value #UNSYNCED_BYTES_MAX} bytes are unsynced. The byte
+ * limit keeps each fsync short. Without it, a thread that must wait for an fsync, such as the committer when a segment
+ * is full, would wait for the writes of a whole interval. A failed fsync makes the database read-only.
  *
- * <p>Threading: uses its own thread; {@link #written} may be called from any thread.
+ * <p>Threading: runs on its own thread. Any thread may call {@link #written}.
  */
 final class BackgroundSync {
-    /** About what a disk writes in ten milliseconds. */
-    private static final long BYTES = 4 << 20;
+    /** The number of unsynced bytes that triggers an early fsync: about what a disk writes in ten milliseconds. */
+    private static final long UNSYNCED_BYTES_MAX = 4 << 20;
 
     private final LedgerState state;
     private final long intervalNanos;
     private final Thread thread;
-    /** Whether the thread was woken early and has not synced since. */
-    private final AtomicBoolean asked = new AtomicBoolean();
+    /** Whether a writer has requested an early fsync that has not finished yet. */
+    private final AtomicBoolean syncRequested = new AtomicBoolean();
 
     private volatile boolean stopping;
 
@@ -35,7 +36,7 @@ final class BackgroundSync {
 
     private void run() {
         while (!stopping) {
-            if (!asked.get()) {
+            if (!syncRequested.get()) {
                 LockSupport.parkNanos(this, intervalNanos);
             }
             try {
@@ -44,18 +45,21 @@ final class BackgroundSync {
                 state.fail(e);
                 return;
             }
-            asked.set(false);
+            syncRequested.set(false);
         }
     }
 
-    /** Called after a write. Wakes the thread if there is enough to sync. */
+    /** Requests an early fsync if enough bytes are unsynced. Writers call this after each commit. */
     void written() {
-        if (state.ledger().unsyncedBytes() >= BYTES && !asked.getAndSet(true)) {
+        if (state.ledger().unsyncedBytes() >= UNSYNCED_BYTES_MAX && !syncRequested.getAndSet(true)) {
             LockSupport.unpark(thread);
         }
     }
 
-    /** Makes the thread sync once more and end, and waits for it. */
+    /**
+     * Wakes the sync thread, and waits until it has ended. The thread first finishes the fsync that is running, or does
+     * a last one if it was asleep.
+     */
     void stop() throws InterruptedException {
         stopping = true;
         LockSupport.unpark(thread);

@@ -26,9 +26,11 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides proposals, appends their blocks and indexes them. {@code Engine} has the contract.
+ * Applies proposals: accepts or rejects each batch, appends the accepted entries to the ledger as one block, and
+ * inserts them into the index. Also appends blocks that were copied from another replica. It implements
+ * {@code Engine.apply} and {@code Engine.appendVerified}, which document the full contract.
  *
- * <p>Threading: any thread. Calls exclude each other.
+ * <p>Threading: thread-safe. The commit lock serialises the appends.
  */
 public final class BlockAppender {
     private final LedgerState state;
@@ -36,28 +38,31 @@ public final class BlockAppender {
     private final LsmIndex index;
     private final TableCatalog catalog;
     private final Timings timings;
-    private final UniqueIndexes unique;
+    private final UniqueIndexes uniqueIndexes;
     private final BlockIndexer indexer;
-    private final LastBlockCache lastBlock;
+    private final LastBlockCache blockCache;
     private final CopyThinner thinner;
 
-    public BlockAppender(LedgerState state, UniqueIndexes unique, CopyThinner thinner) {
+    public BlockAppender(LedgerState state, UniqueIndexes uniqueIndexes, CopyThinner thinner) {
         this.state = state;
         this.ledger = state.ledger();
         this.index = state.index();
         this.catalog = state.catalog();
         this.timings = state.timings();
-        this.unique = unique;
+        this.uniqueIndexes = uniqueIndexes;
         this.thinner = thinner;
         this.indexer = new BlockIndexer(index, ledger);
-        this.lastBlock = LastBlockCache.ofErased(ledger);
+        this.blockCache = LastBlockCache.ofErased(ledger);
     }
 
     public LedgerState state() {
         return state;
     }
 
-    /** As {@code Engine.apply}. */
+    /**
+     * Accepts or rejects each batch of a proposal, and appends and indexes the accepted entries as one block. Appends
+     * nothing if no batch adds an entry. The block is neither synced nor published.
+     */
     public Applied apply(Proposal proposal) throws IOException {
         return state.change(() -> applyLocked(proposal));
     }
@@ -70,12 +75,12 @@ public final class BlockAppender {
                 before,
                 state.ledgerId(),
                 new DecisionView(
-                        index, before == null ? null : ledger, lastBlock, before == null ? 0 : before.entries()));
-        BatchDecider decider = block.decide(catalog, unique, state.openParts(), state.level());
+                        index, before == null ? null : ledger, blockCache, before == null ? 0 : before.entries()));
+        BatchDecider decider = block.decide(catalog, uniqueIndexes, state.openParts(), state.level());
         assert decider.level() >= state.level() : "level " + decider.level() + " after " + state.level();
         timings.record(Timings.Stage.DECIDE, begin);
-        // Read before the append: a read that fails must change nothing.
-        List<@Nullable BlockHeader> earlier = block.earlierBlocks(lastBlock);
+        // Read the headers of earlier blocks before the append, so that a failed read leaves the ledger unchanged.
+        List<@Nullable BlockHeader> earlierHeaders = block.earlierBlocks(blockCache);
         Ledger.AppendResult appended = null;
         if (!block.planned().isEmpty()) {
             appended = append(block, proposal.position());
@@ -87,7 +92,8 @@ public final class BlockAppender {
         }
         state.applied(proposal.position());
         return new Applied(
-                CommitOutcomes.of(block.decisions(), earlier, appended), appended == null ? null : ledger.head());
+                CommitOutcomes.of(block.decisions(), earlierHeaders, appended),
+                appended == null ? null : ledger.head());
     }
 
     private Ledger.AppendResult append(ProposedBlock block, Position position) throws IOException {
@@ -107,7 +113,10 @@ public final class BlockAppender {
         return Objects.requireNonNull(ledger.head(), "a ledger without a head after an append");
     }
 
-    /** As {@code Engine.appendVerified}. */
+    /**
+     * Validates a block that another replica of this ledger has created, and then appends and indexes it. The block is
+     * neither synced nor published.
+     */
     public void appendVerified(LedgerBlock block) throws IOException {
         state.checkWritable();
         thinner.makeRoom();

@@ -10,9 +10,9 @@ import io.blockdb.proof.EntryLeaf;
 import java.util.List;
 
 /**
- * Adds the entries of a block to the index, right after the block was appended to the ledger.
+ * Inserts the entries of a block into the index, right after the block was appended to the ledger.
  *
- * <p>Threading: the committer only.
+ * <p>Threading: confined to the thread that holds the commit lock.
  */
 final class BlockIndexer {
     private final LsmIndex index;
@@ -23,9 +23,9 @@ final class BlockIndexer {
         this.ledger = ledger;
     }
 
-    /** Adds the entries of a block that this engine made. */
+    /** Indexes the entries of a block that this replica has built from a proposal. */
     void add(List<Planned> planned, Ledger.AppendResult appended, List<BlockEntry> entries) {
-        long first = appended.header().firstSequence();
+        long firstSequence = appended.header().firstSequence();
         for (int i = 0; i < planned.size(); i++) {
             Planned entry = planned.get(i);
             index.prefetch(planned, i);
@@ -34,7 +34,7 @@ final class BlockIndexer {
                     entry.key(),
                     0,
                     entry.key().length,
-                    first + i,
+                    firstSequence + i,
                     entry.kind(),
                     entry.expiresAt(),
                     entry.value(),
@@ -47,7 +47,10 @@ final class BlockIndexer {
         }
     }
 
-    /** Adds the entries of a block that another engine made. Their values may have been erased. */
+    /**
+     * Indexes the entries of a block that was copied from another replica. A value that was erased there is missing
+     * from the block, and is reported to the erasure queue.
+     */
     void add(VerifiedBlock block, Ledger.AppendResult appended) {
         int entries = block.entries().size();
         for (int i = 0; i < entries; i++) {

@@ -16,10 +16,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes the waiting breaks in a block of their own, just before the next write. A write at the start would fork the
- * ledger of a restored server from those of surviving members.
+ * Writes pending recording gaps ("breaks") to the ledger, in a block of their own just before the next write. They are
+ * not written at startup, because that would fork the ledger of a restored server from the ledgers of surviving
+ * members.
  *
- * <p>Threading: {@link #writeBefore} only by the thread that leads the {@link CommitPipeline}.
+ * <p>Threading: only the current group leader of the {@link CommitPipeline} may call {@link #writeBefore}.
  */
 final class BreakWriter {
     private static final Logger LOG = LoggerFactory.getLogger(BreakWriter.class);
@@ -34,17 +35,27 @@ final class BreakWriter {
         this.replication = replication;
     }
 
-    /** Whether every member can apply a break. */
+    /**
+     * Returns whether every member can apply an entry that records a gap: the ledger has the required feature version,
+     * or all members support it.
+     */
     static boolean canWrite(LedgerState state, Replication replication) {
         return state.level() >= BreaksTable.LEVEL || replication.allKnow(BreaksTable.LEVEL);
     }
 
-    /** Whether a write may pass without {@link #writeBefore}. */
+    /**
+     * Returns whether a write may skip {@link #writeBefore}: no recording gap is pending, and no server's
+     * authentication setting is being watched.
+     */
     boolean isIdle() {
         return breaks.isSettled();
     }
 
-    /** If this fails, the breaks go on waiting, and the group is tried all the same. */
+    /**
+     * Commits the pending recording gaps ahead of a group of batches, and raises the feature version if they need it.
+     * The version is not raised for a group that reads alone may have caused. After a failure the gaps stay pending,
+     * and the caller still commits the group.
+     */
     void writeBefore(List<Batch> group) {
         if (isIdle()) {
             return;
@@ -54,12 +65,12 @@ final class BreakWriter {
                 breaks.checkAccess();
             }
             List<Break> waiting = breaks.waiting();
-            boolean raises = state.level() < BreaksTable.LEVEL;
+            boolean raisesLevel = state.level() < BreaksTable.LEVEL;
             if (!waiting.isEmpty()
-                    && !(raises && group.stream().allMatch(BreakWriter::mayComeFromReader))
+                    && !(raisesLevel && group.stream().allMatch(BreakWriter::mayComeFromReader))
                     && canWrite(state, replication)) {
                 List<Batch> batches = new ArrayList<>();
-                if (raises) {
+                if (raisesLevel) {
                     batches.add(batch(new Operation.RaiseLevel(BreaksTable.LEVEL, FeatureVersionTable.WRITER), ""));
                 }
                 waiting.forEach(each -> batches.add(batchOf(each)));
@@ -71,7 +82,10 @@ final class BreakWriter {
         }
     }
 
-    /** Servers write the erasures by age, their keys and their breaks without any client. */
+    /**
+     * Returns whether a batch comes from a writing client. That excludes what a server writes on its own (retention
+     * sweeps, signing keys and recording gaps), and what a read can cause.
+     */
     private static boolean comesFromWriter(Batch batch) {
         Operation last = last(batch);
         return !(last instanceof Operation.Sweep
@@ -82,8 +96,8 @@ final class BreakWriter {
     }
 
     /**
-     * A reader can cause a root, totals, the end of a transaction without writes, and its own first login, each with
-     * its level.
+     * Returns whether a client that only reads can have caused a batch. Such a client can cause a table root, totals,
+     * the end of a transaction without writes and its own first login, each with the feature version that it needs.
      */
     private static boolean mayComeFromReader(Batch batch) {
         return last(batch) instanceof Operation.SetIdentity

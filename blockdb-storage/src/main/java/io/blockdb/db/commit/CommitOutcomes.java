@@ -10,21 +10,24 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Turns what was decided about the batches of a proposal into the answers to their writers. */
+/** Converts the decisions about a proposal's batches into the outcomes that their writers receive. */
 final class CommitOutcomes {
     private CommitOutcomes() {}
 
     /**
-     * The answers, in the order of the decisions.
+     * Returns one outcome per decision, in the same order.
      *
-     * @param earlier for each decision that names a batch of an earlier block, the header of that block
-     * @param appended the new block, or null if there is none
+     * @param earlierHeaders for each batch that repeats a batch of an earlier block, the header of that block; null for
+     *     the other batches
+     * @param appended the new block, or null if the proposal added no entries
      */
     static List<Outcome> of(
-            List<Decision> decisions, List<@Nullable BlockHeader> earlier, Ledger.@Nullable AppendResult appended) {
+            List<Decision> decisions,
+            List<@Nullable BlockHeader> earlierHeaders,
+            Ledger.@Nullable AppendResult appended) {
         List<Outcome> outcomes = new ArrayList<>(decisions.size());
         for (int i = 0; i < decisions.size(); i++) {
-            BlockHeader header = earlier.get(i);
+            BlockHeader header = earlierHeaders.get(i);
             if (decisions.get(i) instanceof Decision.Refused refused) {
                 outcomes.add(new Outcome.Refused(refused.reason()));
             } else if (decisions.get(i) instanceof Decision.Existing existing && header != null) {

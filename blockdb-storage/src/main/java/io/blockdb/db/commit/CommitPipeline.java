@@ -32,39 +32,43 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commits batches in groups: collects the waiting batches and hands them to the {@link Replication} together.
+ * Group commit: collects the batches of concurrent writers, and submits them to the {@link Replication} as one group.
+ * The thread that does so is the <i>group leader</i>, as in LevelDB's writer queue. It is unrelated to the Raft leader.
  *
  * <ol>
- * <li>A writer encodes and hashes its entries in its own thread and joins the queue. While background work is behind,
- *   a batch of a client first waits in {@link DelayedWrites}. The database's own batches pass it there.
- * <li>If no other thread leads, the writer becomes the leader. It takes as many waiting batches as fit into one block
- *   and replicates them. A single writer does not queue and never waits for another thread.
- * <li>If another thread leads, the writer waits. A leader continues until its own batch was handed over. Then it wakes
- *   the first writer in the queue, which leads next.
- * <li>If no writer leads, a thread of an executor leads for asynchronous batches. Their answers run in the caller's
- *   executor, because a callback may take long or write again, and must not delay other writers.
+ *   <li>A writer encodes and hashes its entries in its own thread, and joins the queue. Under backpressure, a client's
+ *       batch first waits in {@link DelayedWrites}. The database's own batches are never delayed.
+ *   <li>If there is no group leader, the writer becomes the leader. It takes as many queued batches as fit into one
+ *       block, and submits them. An uncontended writer skips the queue, and commits in its own thread.
+ *   <li>If there is a leader, the writer parks. A leader submits groups until one of them has included its own batch.
+ *       It then wakes the first writer in the queue, which leads next.
+ *   <li>If the first queued batch is asynchronous, an executor's thread leads. Callbacks run in the caller's executor,
+ *       because a callback may be slow or write again, and must not delay other writers.
  * </ol>
  *
- * <p>Invariants: each batch is answered exactly once. A group never exceeds the size of a block, unless a single batch
- * does. No batch is forgotten: a thread checks the queue after it stops leading, and a thread that could not lead
- * joined the queue before that.
+ * <p>Invariants: each batch completes exactly once. A group never exceeds the limits of a block, unless a single batch
+ * does. No wake-up is lost: a thread checks the queue after it has stopped leading, and a thread that failed to become
+ * leader had joined the queue before that.
  *
- * <p>Threading: any thread. An interrupted writer still gets its answer and keeps its interrupt flag.
+ * <p>Threading: thread-safe. An interrupted writer still waits for its result, and keeps its interrupt flag.
  */
 final class CommitPipeline {
-    /** The most bytes of one block, unless a single batch is larger (LEDGER.md, section Block). */
+    /** The maximum size of a group, and so of a block, unless a single batch is larger (LEDGER.md, section Block). */
     private static final long GROUP_BYTES_MAX = 16 << 20;
 
-    /** The most small batches in the queue. A writer that adds another one waits for space. */
+    /**
+     * The maximum number of queued batches, however small they are. Throttled and unthrottled batches are counted
+     * separately. Further writers block.
+     */
     private static final int QUEUE_MAX = 4096;
 
-    /** The most bytes of all batches in the queue, in units of {@link #ROOM_UNIT}. */
-    private static final int QUEUE_ROOM = 64 << 10;
+    /** The capacity of the queue in permits, each of which stands for {@link #BYTES_PER_PERMIT} bytes: 64 MiB. */
+    private static final int QUEUE_PERMITS = 64 << 10;
 
-    /** Space in the queue is counted in units of this many bytes. */
-    private static final int ROOM_UNIT = 1 << 10;
+    /** The number of batch bytes that one queue permit stands for. */
+    private static final int BYTES_PER_PERMIT = 1 << 10;
 
-    /** How often {@link #close} checks its condition. */
+    /** The interval at which {@link #close} polls while it waits for pending writes. */
     private static final long CLOSING_WAIT_NANOS = 100_000;
 
     private final LedgerState state;
@@ -74,30 +78,36 @@ final class CommitPipeline {
     private final BreakWriter breaks;
     private final int groupEntriesMax;
     private final int inlineValueLimit;
-    private final Executor leaders;
+    private final Executor leaderExecutor;
     private final DelayedWrites delayed;
 
     private final ConcurrentLinkedQueue<PendingBatch> queue = new ConcurrentLinkedQueue<>();
-    private final Semaphore room = new Semaphore(QUEUE_ROOM, true);
-    /** Delayed batches may fill {@link #room}, so the batches that must pass them have their own. */
-    private final Semaphore unthrottledRoom = new Semaphore(QUEUE_ROOM, true);
+    private final Semaphore queuePermits = new Semaphore(QUEUE_PERMITS, true);
+    /**
+     * The queue capacity for batches that are exempt from backpressure. They have their own, because delayed batches
+     * may hold all of {@link #queuePermits}.
+     */
+    private final Semaphore unthrottledPermits = new Semaphore(QUEUE_PERMITS, true);
 
-    private final AtomicBoolean led = new AtomicBoolean();
-    /** Whether {@link #leaders} was asked to lead and has not started yet. */
-    private final AtomicBoolean leaderAsked = new AtomicBoolean();
-    /** Number of groups that were handed over and are not answered yet. */
-    private final AtomicInteger underWay = new AtomicInteger();
+    /** Whether a thread is the group leader. Setting this flag acts as the lock that orders the groups. */
+    private final AtomicBoolean hasLeader = new AtomicBoolean();
+    /** Whether a task that leads was submitted to {@link #leaderExecutor} and has not started yet. */
+    private final AtomicBoolean leaderRequested = new AtomicBoolean();
+    /** The number of groups that were submitted to the replication and have not completed yet. */
+    private final AtomicInteger groupsInFlight = new AtomicInteger();
 
-    /** Receives the answer to an asynchronous batch. Exactly one of the arguments is null. */
+    /** Receives the result of an asynchronous batch: either its commit or its failure. The other argument is null. */
     @FunctionalInterface
     interface CommitCallback {
         void onComplete(@Nullable Commit commit, @Nullable Throwable failure);
     }
 
     /**
-     * @param replication commits the groups
-     * @param leaders runs the commits of asynchronous batches; runs a task in the caller's thread if it cannot accept
-     *     it
+     * Creates the pipeline of one database.
+     *
+     * @param replication orders and commits the groups
+     * @param leaderExecutor supplies the group leader for asynchronous batches. If it cannot accept a task, it runs the
+     *     task in the caller's thread
      */
     CommitPipeline(
             LedgerState state,
@@ -105,7 +115,7 @@ final class CommitPipeline {
             Replication replication,
             BreakWriter breaks,
             Options options,
-            Executor leaders) {
+            Executor leaderExecutor) {
         this.state = state;
         this.indexes = indexes;
         this.timings = state.timings();
@@ -113,35 +123,46 @@ final class CommitPipeline {
         this.breaks = breaks;
         this.groupEntriesMax = options.blockchainBatchSize();
         this.inlineValueLimit = options.inlineValueLimit();
-        this.leaders = leaders;
+        this.leaderExecutor = leaderExecutor;
         this.delayed = new DelayedWrites(state.throttle());
     }
 
-    /** A batch in the queue. The thread that creates this hashes the batch. */
+    /**
+     * A batch on its way through the pipeline, with its eventual result. The constructor hashes the batch, in the
+     * writer's thread.
+     */
     private static final class PendingBatch {
         final Batch batch;
-        /** The thread that waits for the answer, or null if {@link #taker} gets it. */
+        /** The writer's thread, which waits for the result; null if the batch is asynchronous. */
         final @Nullable Thread thread;
 
+        /** The callback that receives the result of an asynchronous batch; null for a synchronous one. */
         final @Nullable CommitCallback taker;
-        /** When the hashing began, and when it ended, as {@link Timings#now} returned it. */
+        /** The {@link Timings#now} at which hashing of the batch began. */
         final long begun;
 
+        /** The {@link Timings#now} at which hashing of the batch ended, and its time in the queue began. */
         final long handedIn;
 
-        /** Runs the taker. */
+        /** The executor that runs the callback of an asynchronous batch; null for a synchronous one. */
         final @Nullable Executor answers;
 
-        /** Its claims in unique indexes. Set before it joins the queue. */
+        /** The number of keys that the batch claims in unique indexes. Set before the batch joins the queue. */
         int claims;
 
-        /** As in {@link #commitAsync}. Set before it joins the queue. */
+        /**
+         * Whether the author will verify the commit, so that the batch must follow no other author's batch in its block
+         * (see {@link #commitAsync}). Set before the batch joins the queue.
+         */
         boolean verified;
 
-        /** Whether it still waits for the throttle. Its thread must not lead then. */
-        private volatile boolean held;
+        /**
+         * Whether backpressure still keeps the batch out of the queue. Its writer must not become group leader until
+         * then.
+         */
+        private volatile boolean throttled;
 
-        /** Whether a leader has taken the batch from the queue to replicate it. */
+        /** Whether a group leader has taken the batch into a group. */
         private volatile boolean taken;
 
         private volatile @Nullable Commit commit;
@@ -150,30 +171,32 @@ final class CommitPipeline {
         PendingBatch(
                 Batch batch,
                 @Nullable Thread thread,
-                @Nullable CommitCallback taker,
-                @Nullable Executor answers,
+                @Nullable CommitCallback callback,
+                @Nullable Executor callbackExecutor,
                 Timings timings) {
             this.begun = timings.now();
             this.batch = batch.prepare();
             this.handedIn = timings.record(Timings.Stage.HASH, begun);
             this.thread = thread;
-            this.taker = taker;
-            this.answers = answers;
+            this.taker = callback;
+            this.answers = callbackExecutor;
         }
 
         boolean isDone() {
             return commit != null || failure != null;
         }
 
-        /** Whether it adds to the background work, as puts and deletes do. */
+        /**
+         * Returns whether the batch begins with a put or delete. Only such batches are charged to the write throttle.
+         */
         boolean hasClientData() {
             Operation first = batch.operations().get(0);
             return first instanceof Operation.Put || first instanceof Operation.Delete;
         }
 
         /**
-         * Whether the throttle may delay it. Locks in other shards wait for a step, so its transaction has waited in
-         * {@link #admit}.
+         * Returns whether backpressure may delay the batch. A step of two-phase commit is exempt, because other shards
+         * hold locks until it is done. Its transaction has already waited in {@link #admit}.
          */
         boolean isThrottled() {
             List<Operation> operations = batch.operations();
@@ -184,31 +207,32 @@ final class CommitPipeline {
             return batch.operations().size() + (batch.requestId() == null ? 0 : 1);
         }
 
-        /** Space that the batch takes in the queue. */
+        /** Returns the number of queue permits that the batch takes. */
         int queueBytes() {
-            return (int) Math.max(QUEUE_ROOM / QUEUE_MAX, Math.min(QUEUE_ROOM, batch.blockBytes() / ROOM_UNIT));
+            return (int)
+                    Math.max(QUEUE_PERMITS / QUEUE_MAX, Math.min(QUEUE_PERMITS, batch.blockBytes() / BYTES_PER_PERMIT));
         }
     }
 
     /**
-     * Commits a batch and waits for the answer.
+     * Commits a batch and waits for the result.
      *
-     * @throws RefusedException if the rules refuse the batch; nothing was written
+     * @throws RefusedException if the batch was rejected; nothing was written
      * @throws OutcomeUnknownException if writing failed and the batch may or may not be in the ledger
      * @throws IOException if the batch could not be written; nothing was written
      */
     Commit commit(Batch batch) throws IOException {
-        PendingBatch waiting = new PendingBatch(batch, Thread.currentThread(), null, null, timings);
-        if (!mustWait(waiting) && leadAlone()) {
-            charge(waiting);
-            commitAlone(waiting);
+        PendingBatch pending = new PendingBatch(batch, Thread.currentThread(), null, null, timings);
+        if (!mustWait(pending) && leadAlone()) {
+            charge(pending);
+            commitAlone(pending);
         } else {
-            join(waiting);
+            submit(pending);
         }
         boolean interrupted = false;
-        while (!waiting.isDone()) {
-            if (!waiting.held && !waiting.taken && led.compareAndSet(false, true)) {
-                lead(waiting);
+        while (!pending.isDone()) {
+            if (!pending.throttled && !pending.taken && hasLeader.compareAndSet(false, true)) {
+                lead(pending);
                 wakeNext();
             } else {
                 LockSupport.park(this);
@@ -218,37 +242,46 @@ final class CommitPipeline {
         if (interrupted) {
             Thread.currentThread().interrupt();
         }
-        return answer(waiting);
+        return answer(pending);
     }
 
-    /** Commits a single batch without queueing, because nobody else is waiting. */
-    private void commitAlone(PendingBatch waiting) {
-        waiting.taken = true;
+    /**
+     * Commits one batch as its own group, bypassing the empty queue. The caller must be the group leader, and stops
+     * being it.
+     */
+    private void commitAlone(PendingBatch pending) {
+        pending.taken = true;
         try {
             replication.batchArrived();
-            commitGroup(List.of(waiting));
+            commitGroup(List.of(pending));
         } finally {
             stopLeading();
         }
     }
 
-    /** Whether nobody leads at the moment, the throttle lets a write pass, and no break must precede it. */
+    /**
+     * Returns whether a write may take the fast path: there is no group leader, no backpressure, and no recording gap
+     * to write first.
+     */
     boolean isIdle() {
-        return !led.get() && !delayed.mustWait() && breaks.isIdle();
+        return !hasLeader.get() && !delayed.mustWait() && breaks.isIdle();
     }
 
-    /** Makes the caller the leader, unless another thread leads or waits. It must then call {@link #stopLeading}. */
+    /**
+     * Tries to make the caller the group leader, which fails if there is a leader or a queued batch. After a success
+     * the caller must call {@link #stopLeading}.
+     */
     boolean leadAlone() {
-        return queue.isEmpty() && led.compareAndSet(false, true);
+        return queue.isEmpty() && hasLeader.compareAndSet(false, true);
     }
 
     void stopLeading() {
-        led.set(false);
+        hasLeader.set(false);
         wakeNext();
     }
 
-    private static Commit answer(PendingBatch waiting) throws IOException {
-        Throwable failure = waiting.failure;
+    private static Commit answer(PendingBatch pending) throws IOException {
+        Throwable failure = pending.failure;
         if (failure instanceof IOException e) {
             throw e;
         }
@@ -256,7 +289,7 @@ final class CommitPipeline {
             e.fillInStackTrace();
             throw e;
         }
-        Commit commit = waiting.commit;
+        Commit commit = pending.commit;
         if (commit == null) {
             throw new IllegalStateException("a batch without an answer", failure);
         }
@@ -264,122 +297,132 @@ final class CommitPipeline {
     }
 
     /**
-     * Commits a batch without waiting for the answer. Blocks only while the queue is full.
+     * Commits a batch asynchronously. Blocks only while the queue is full.
      *
-     * @param verified whether its author must be allowed to see the entry before it, which shows where it begins. Then
-     *     it follows no batch of another author in its block
-     * @param answers runs the taker. A {@link FollowUpExecutor} may also lend the calling thread for the commit
+     * @param verified whether the author will verify the commit. The proof includes the preceding entry, which shows
+     *     where the batch begins, and the author must be allowed to see that entry. So the batch then follows no batch
+     *     of another author in its block
+     * @param callbackExecutor runs the callback. A {@link FollowUpExecutor} may also lend the calling thread as group
+     *     leader
      */
-    void commitAsync(Batch batch, boolean verified, Executor answers, CommitCallback taker) {
-        PendingBatch waiting = new PendingBatch(batch, null, taker, answers, timings);
-        waiting.verified = verified;
-        join(waiting);
-        if (waiting.held || led.get()) {
+    void commitAsync(Batch batch, boolean verified, Executor callbackExecutor, CommitCallback callback) {
+        PendingBatch pending = new PendingBatch(batch, null, callback, callbackExecutor, timings);
+        pending.verified = verified;
+        submit(pending);
+        if (pending.throttled || hasLeader.get()) {
             return;
         }
-        if (answers instanceof FollowUpExecutor caller && !leaderAsked.get()) {
-            caller.followUp(this::leadOnce, this::askForLeader);
+        if (callbackExecutor instanceof FollowUpExecutor caller && !leaderRequested.get()) {
+            caller.followUp(this::leadOnce, this::requestLeader);
         } else {
-            askForLeader();
+            requestLeader();
         }
     }
 
-    /** Commits one group in a borrowed thread, unless another thread leads. */
+    /**
+     * Commits one group in a thread that a {@link FollowUpExecutor} has lent, unless there is a group leader already.
+     */
     private void leadOnce() {
-        if (!queue.isEmpty() && led.compareAndSet(false, true)) {
+        if (!queue.isEmpty() && hasLeader.compareAndSet(false, true)) {
             lead(null);
             wakeNext();
         }
     }
 
     /**
-     * As {@link #commitAsync}, but the batch waits a while for another one, with which it shares its block and its
-     * sync.
+     * Commits a batch asynchronously, but leaves it in the queue for up to {@code linger}, so that it can share the
+     * block and the fsync of the next write. The callback runs in the committing thread.
      */
-    void commitWithNext(Batch batch, Duration patience, CommitCallback taker) {
-        PendingBatch waiting = new PendingBatch(batch, null, taker, Runnable::run, timings);
-        join(waiting);
-        CompletableFuture.delayedExecutor(patience.toNanos(), TimeUnit.NANOSECONDS, Runnable::run)
+    void commitWithNext(Batch batch, Duration linger, CommitCallback callback) {
+        PendingBatch pending = new PendingBatch(batch, null, callback, Runnable::run, timings);
+        submit(pending);
+        CompletableFuture.delayedExecutor(linger.toNanos(), TimeUnit.NANOSECONDS, Runnable::run)
                 .execute(() -> {
-                    if (!waiting.taken) {
-                        askForLeader();
+                    if (!pending.taken) {
+                        requestLeader();
                     }
                 });
     }
 
-    /** As {@code ShardLedger.admit}. */
+    /**
+     * Applies backpressure to a transaction before its first step of two-phase commit. The future completes when the
+     * throttle admits this many bytes. Its dependent actions must not block.
+     */
     CompletableFuture<Void> admit(long bytes) {
         return delayed.admit(bytes);
     }
 
-    private void join(PendingBatch waiting) {
-        // A batch of this size seldom shares its block. The members of a cluster decode their batches from the Raft
-        // log.
-        if (2 * waiting.entries() > groupEntriesMax && replication instanceof LocalReplication && led.get()) {
-            waiting.batch.prepareBlock(inlineValueLimit);
+    private void submit(PendingBatch pending) {
+        // A batch this large seldom shares its block, so prepare the block here while another group commits. In a
+        // cluster that would be wasted, because members decode their batches from the Raft log.
+        if (2 * pending.entries() > groupEntriesMax && replication instanceof LocalReplication && hasLeader.get()) {
+            pending.batch.prepareBlock(inlineValueLimit);
         }
-        waiting.claims = indexes.claims(waiting.batch.operations());
-        roomOf(waiting).acquireUninterruptibly(waiting.queueBytes());
-        if (mustWait(waiting)) {
-            waiting.held = true;
-            delayed.add(waiting.batch.blockBytes(), () -> release(waiting));
+        pending.claims = indexes.claims(pending.batch.operations());
+        permitsFor(pending).acquireUninterruptibly(pending.queueBytes());
+        if (mustWait(pending)) {
+            pending.throttled = true;
+            delayed.add(pending.batch.blockBytes(), () -> release(pending));
         } else {
-            charge(waiting);
-            enqueue(waiting);
+            charge(pending);
+            enqueue(pending);
         }
     }
 
-    private Semaphore roomOf(PendingBatch waiting) {
-        return waiting.isThrottled() ? room : unthrottledRoom;
+    private Semaphore permitsFor(PendingBatch pending) {
+        return pending.isThrottled() ? queuePermits : unthrottledPermits;
     }
 
-    private boolean mustWait(PendingBatch waiting) {
-        return waiting.isThrottled() && delayed.mustWait();
+    private boolean mustWait(PendingBatch pending) {
+        return pending.isThrottled() && delayed.mustWait();
     }
 
-    private void charge(PendingBatch waiting) {
-        if (waiting.hasClientData()) {
-            state.throttle().charge(waiting.batch.blockBytes());
+    private void charge(PendingBatch pending) {
+        if (pending.hasClientData()) {
+            state.throttle().charge(pending.batch.blockBytes());
         }
     }
 
-    private void release(PendingBatch waiting) {
-        enqueue(waiting);
-        waiting.held = false;
+    private void release(PendingBatch pending) {
+        enqueue(pending);
+        pending.throttled = false;
         wakeNext();
     }
 
-    private void enqueue(PendingBatch waiting) {
-        queue.add(waiting);
+    private void enqueue(PendingBatch pending) {
+        queue.add(pending);
         replication.batchArrived();
     }
 
-    private void askForLeader() {
-        if (leaderAsked.compareAndSet(false, true)) {
+    private void requestLeader() {
+        if (leaderRequested.compareAndSet(false, true)) {
             try {
-                leaders.execute(this::leadAsyncBatches);
+                leaderExecutor.execute(this::leadAsyncBatches);
             } catch (RejectedExecutionException closed) {
-                leadAsyncBatches(); // The database is being closed. This thread answers the late batches.
+                leadAsyncBatches(); // The database is closing, so this thread completes the late batches.
             }
         }
     }
 
-    /** Leads while no other thread does and the first batch in the queue is asynchronous. */
+    /** Commits groups for as long as the first queued batch is asynchronous and no other thread is group leader. */
     private void leadAsyncBatches() {
-        leaderAsked.set(false);
+        leaderRequested.set(false);
         for (PendingBatch next; (next = queue.peek()) != null; ) {
             if (next.thread != null) {
                 LockSupport.unpark(next.thread);
                 return;
             }
-            if (!led.compareAndSet(false, true)) {
+            if (!hasLeader.compareAndSet(false, true)) {
                 return;
             }
             lead(null);
         }
     }
 
-    /** Commits one group, or groups until the leader's own batch was handed over. */
+    /**
+     * Commits groups until one has included {@code own}, or a single group if that is null. The caller must be the
+     * group leader, and stops being it.
+     */
     private void lead(@Nullable PendingBatch own) {
         try {
             do {
@@ -387,7 +430,7 @@ final class CommitPipeline {
                 commitGroup(takeGroup());
             } while (own != null && !own.taken);
         } finally {
-            led.set(false);
+            hasLeader.set(false);
         }
     }
 
@@ -399,7 +442,7 @@ final class CommitPipeline {
         if (next.thread != null) {
             LockSupport.unpark(next.thread);
         } else {
-            askForLeader();
+            requestLeader();
         }
     }
 
@@ -408,11 +451,11 @@ final class CommitPipeline {
             return;
         }
         List<Batch> batches = new ArrayList<>(group.size());
-        for (PendingBatch waiting : group) {
-            timings.record(Timings.Stage.QUEUE, waiting.handedIn);
-            batches.add(waiting.batch);
+        for (PendingBatch pending : group) {
+            timings.record(Timings.Stage.QUEUE, pending.handedIn);
+            batches.add(pending.batch);
         }
-        underWay.incrementAndGet();
+        groupsInFlight.incrementAndGet();
         CompletableFuture<?> unused = replicate(batches, shareOfBlock(group)).whenComplete((outcomes, failure) -> {
             try {
                 if (failure == null) {
@@ -423,12 +466,15 @@ final class CommitPipeline {
             } catch (RuntimeException | Error e) {
                 fail(group, e);
             } finally {
-                underWay.decrementAndGet();
+                groupsInFlight.decrementAndGet();
             }
         });
     }
 
-    /** How much a group uses of the tightest limit of {@link #takeGroup}, in percent and rounded up. */
+    /**
+     * Returns how much of a block a group fills, in percent and rounded up: the largest of its shares of the limits on
+     * entries, bytes and unique claims. A group with a verified batch needs a whole block.
+     */
     private int shareOfBlock(List<PendingBatch> group) {
         double entries = 0;
         double bytes = 0;
@@ -477,7 +523,7 @@ final class CommitPipeline {
             next.taken = true;
             group.add(next);
             queue.remove();
-            roomOf(next).release(next.queueBytes());
+            permitsFor(next).release(next.queueBytes());
         }
         return group;
     }
@@ -485,61 +531,61 @@ final class CommitPipeline {
     private void answer(List<PendingBatch> group, List<Outcome> outcomes) {
         for (int i = 0; i < group.size(); i++) {
             Outcome outcome = outcomes.get(i);
-            PendingBatch waiting = group.get(i);
-            timings.record(Timings.Stage.TOTAL, waiting.begun);
+            PendingBatch pending = group.get(i);
+            timings.record(Timings.Stage.TOTAL, pending.begun);
             if (outcome instanceof Outcome.Committed committed) {
-                answer(waiting, committed.commit(), null);
+                answer(pending, committed.commit(), null);
             } else if (outcome instanceof Outcome.Refused refused) {
-                answer(waiting, null, refused.reason());
+                answer(pending, null, refused.reason());
             }
         }
     }
 
     private void fail(List<PendingBatch> group, Throwable failure) {
         Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
-        IOException answer = cause instanceof IOException e ? e : LocalReplication.outcomeUnknown(failure);
-        for (PendingBatch waiting : group) {
-            if (!waiting.isDone()) {
-                answer(waiting, null, answer);
+        IOException exception = cause instanceof IOException e ? e : LocalReplication.outcomeUnknown(failure);
+        for (PendingBatch pending : group) {
+            if (!pending.isDone()) {
+                answer(pending, null, exception);
             }
         }
     }
 
-    private void answer(PendingBatch waiting, @Nullable Commit commit, @Nullable Throwable failure) {
-        waiting.commit = commit;
-        waiting.failure = failure;
-        Thread thread = waiting.thread;
-        CommitCallback taker = waiting.taker;
-        Executor answers = waiting.answers;
-        if (taker != null && answers != null) {
-            give(taker, commit, failure, answers);
+    private void answer(PendingBatch pending, @Nullable Commit commit, @Nullable Throwable failure) {
+        pending.commit = commit;
+        pending.failure = failure;
+        Thread thread = pending.thread;
+        CommitCallback callback = pending.taker;
+        Executor callbackExecutor = pending.answers;
+        if (callback != null && callbackExecutor != null) {
+            runCallback(callback, commit, failure, callbackExecutor);
         } else if (thread != Thread.currentThread()) {
             LockSupport.unpark(thread);
         }
     }
 
-    private static void give(
-            CommitCallback taker, @Nullable Commit commit, @Nullable Throwable failure, Executor answers) {
+    private static void runCallback(
+            CommitCallback callback, @Nullable Commit commit, @Nullable Throwable failure, Executor callbackExecutor) {
         try {
-            answers.execute(() -> taker.onComplete(commit, failure));
+            callbackExecutor.execute(() -> callback.onComplete(commit, failure));
         } catch (RejectedExecutionException closed) {
-            // The caller has shut down its executor. It still gets the answer.
-            taker.onComplete(commit, failure);
+            // The caller has shut down its executor, so run the callback in this thread.
+            callback.onComplete(commit, failure);
         }
     }
 
-    /** Waits until all batches are answered, then stops the engine, which refuses later ones. */
+    /** Waits until all submitted batches have completed, and then stops the engine, which rejects later batches. */
     void close() {
         delayed.stop();
-        boolean interrupted = awaitUntil(() -> delayed.hasStopped() && led.compareAndSet(false, true));
+        boolean interrupted = awaitUntil(() -> delayed.hasStopped() && hasLeader.compareAndSet(false, true));
         try {
             while (!queue.isEmpty()) {
                 commitGroup(takeGroup());
             }
-            interrupted |= awaitUntil(() -> underWay.get() == 0);
+            interrupted |= awaitUntil(() -> groupsInFlight.get() == 0);
             state.stop();
         } finally {
-            led.set(false);
+            hasLeader.set(false);
         }
         wakeNext();
         if (interrupted) {
@@ -547,7 +593,7 @@ final class CommitPipeline {
         }
     }
 
-    /** Waits for a condition. Returns whether the thread was interrupted meanwhile. */
+    /** Polls until a condition holds, ignoring interrupts. Returns whether the thread was interrupted meanwhile. */
     private boolean awaitUntil(BooleanSupplier condition) {
         boolean interrupted = false;
         while (!condition.getAsBoolean()) {

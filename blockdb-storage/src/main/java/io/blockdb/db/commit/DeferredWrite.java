@@ -4,16 +4,16 @@ import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A write that starts once no transaction has locked its keys.
+ * A write that is started once no transaction holds a lock on its keys.
  *
- * @param <T> its result
+ * @param <T> the type of the write's result
  */
 @FunctionalInterface
 public interface DeferredWrite<T> {
     /**
-     * Starts the write. The future completes once it has been committed or has failed.
+     * Starts the write. The future completes once the write has been committed or has failed.
      *
-     * @param waited whether it has waited for a lock, so that earlier checks may be outdated
+     * @param waited whether the write had to wait for a lock, in which case checks made before the wait may be outdated
      */
     CompletableFuture<T> start(boolean waited) throws IOException;
 }

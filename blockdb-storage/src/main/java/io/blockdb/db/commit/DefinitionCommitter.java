@@ -6,13 +6,13 @@ import io.blockdb.db.RefusedException;
 import java.io.IOException;
 import java.util.List;
 
-/** Commits definitions in all ledgers of a database. */
+/** Commits schema changes ("definitions"), such as the creation of a table, to all ledgers of a database. */
 public interface DefinitionCommitter {
     /**
-     * Commits them, whole or not at all.
+     * Commits a list of schema changes atomically.
      *
-     * @throws RefusedException also if they create a table with properties, and it exists. The database's first ledger
-     *     must then show the entries that have caused the refusal
+     * @throws RefusedException if the changes are rejected, for example because they create a table with properties and
+     *     that table exists. The entries that caused the rejection must then be visible in the database's first ledger
      */
     Commit commit(List<Operation> definitions) throws IOException;
 }

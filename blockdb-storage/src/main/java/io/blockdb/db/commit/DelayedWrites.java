@@ -12,17 +12,17 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * The writes that wait for the {@link WriteThrottle}, in the order of their arrival. One thread waits for all of them,
- * so an asynchronous write does not block its caller. That thread exists only while writes are delayed.
+ * The FIFO queue of writes that the {@link WriteThrottle} delays. One thread sleeps on behalf of all of them, so
+ * backpressure does not block the caller of an asynchronous write. That thread ends after ten idle seconds.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class DelayedWrites {
-    /** The throttle is asked again after this time, because the pressure may have fallen. */
+    /** The longest sleep before the delay is computed again, because the pressure may have fallen. */
     private static final long RECHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
     private final WriteThrottle throttle;
-    private final AtomicInteger waiting = new AtomicInteger();
+    private final AtomicInteger delayedCount = new AtomicInteger();
     private final ExecutorService releaser = new ThreadPoolExecutor(
             0,
             1,
@@ -36,26 +36,34 @@ final class DelayedWrites {
         this.throttle = throttle;
     }
 
-    /** Whether a new write must wait. It never overtakes one that waits. */
+    /**
+     * Returns whether a new write must be delayed: the throttle requires it, or an earlier write is still delayed and
+     * must not be overtaken.
+     */
     boolean mustWait() {
-        return waiting.get() > 0 || throttle.delayNanos() > 0;
+        return delayedCount.get() > 0 || throttle.delayNanos() > 0;
     }
 
-    /** Charges a write when its turn has come, and then runs {@code release}, which must not block. */
+    /**
+     * Queues a write. When the throttle admits it, charges its bytes and runs {@code release}, which must not block.
+     */
     void add(long bytes, Runnable release) {
-        waiting.incrementAndGet();
+        delayedCount.incrementAndGet();
         releaser.execute(() -> {
             try {
                 awaitTurn();
                 throttle.charge(bytes);
             } finally {
                 release.run();
-                waiting.decrementAndGet();
+                delayedCount.decrementAndGet();
             }
         });
     }
 
-    /** Charges some bytes when their turn has come, and completes then. What depends on it must not block. */
+    /**
+     * Returns a future that completes once the throttle has admitted and charged this many bytes. Its dependent actions
+     * must not block.
+     */
     CompletableFuture<Void> admit(long bytes) {
         CompletableFuture<Void> turn = new CompletableFuture<>();
         if (mustWait()) {
@@ -75,12 +83,12 @@ final class DelayedWrites {
         }
     }
 
-    /** Releases all writes without further delay, also those that come later. */
+    /** Ends all delays: the queued writes and all later ones are released at once. */
     void stop() {
         releaser.shutdown();
     }
 
-    /** Whether all writes that came before {@link #stop} are released. */
+    /** Returns whether {@link #stop} was called, and all writes that were queued before it have been released. */
     boolean hasStopped() {
         return releaser.isTerminated();
     }

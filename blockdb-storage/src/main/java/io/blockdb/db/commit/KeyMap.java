@@ -9,14 +9,14 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Values by table and key. Keys are in the order of their unsigned bytes.
+ * An in-memory map from table and key to a value, sorted by table and then by the key's unsigned bytes.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class KeyMap<V> {
     private final Map<TableName, NavigableMap<byte[], V>> tables = new TreeMap<>();
 
-    /** Receives the values in order. */
+    /** Receives the mappings of a {@link KeyMap}, ordered by table and key. */
     @FunctionalInterface
     public interface Visitor<V> {
         void visit(TableName table, byte[] key, V value) throws IOException;
@@ -34,14 +34,15 @@ public final class KeyMap<V> {
     }
 
     /**
-     * The first key that is greater than {@code key}, with its value, or null. An empty key is less than all others.
+     * Returns the mapping of a table's first key above {@code key}, or null if there is none. An empty key is less than
+     * all others.
      */
     public Map.@Nullable Entry<byte[], V> after(TableName table, byte[] key) {
         NavigableMap<byte[], V> keys = tables.get(table);
         return keys == null ? null : keys.higherEntry(key);
     }
 
-    /** The first key that is not less than {@code key}, with its value, or null. */
+    /** Returns the mapping of a table's first key at or above {@code key}, or null if there is none. */
     public Map.@Nullable Entry<byte[], V> from(TableName table, byte[] key) {
         NavigableMap<byte[], V> keys = tables.get(table);
         return keys == null ? null : keys.ceilingEntry(key);

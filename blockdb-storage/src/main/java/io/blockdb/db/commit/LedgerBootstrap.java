@@ -29,12 +29,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Founds a ledger: generates its id and its first signing key, and proposes block 0 with the level of the rules and
- * that key.
+ * Creates a new ledger: generates its id and, unless one is configured, its first signing key. Then commits block 0,
+ * which records the feature version and the public key.
  *
- * <p>The key is written to disk before the block that names it, and so is the anchor that records that nothing was
- * signed yet. A crash in between leaves a key without a ledger, which the next founding renames. Keys are never
- * deleted, because their ledger may come back, for example from a backup.
+ * <p>The private key is written to disk before the block that names it. So is the file {@code keys/ANCHOR}, which
+ * records that nothing was signed yet. A crash in between leaves a key without a ledger, which the next bootstrap
+ * renames. Keys are never deleted, because their ledger may come back, for example from a backup.
  */
 public final class LedgerBootstrap {
     private static final Logger LOG = LoggerFactory.getLogger(LedgerBootstrap.class);
@@ -57,7 +57,9 @@ public final class LedgerBootstrap {
         this.state = appender.state();
     }
 
-    /** Founds the ledger. If that fails, closes the database, which no caller has received yet. */
+    /**
+     * Creates the ledger. If that fails, closes the database, because no caller has received it yet and could do so.
+     */
     public void runOrClose(Closeable database) throws IOException {
         try {
             run();
@@ -76,11 +78,11 @@ public final class LedgerBootstrap {
         environment.randomness().fill(id);
         LedgerId ledgerId = LedgerId.of(id);
         Origin origin = new Origin(options.ledgerName(), ledgerId);
-        SigningKey drawn = null;
+        SigningKey generatedKey = null;
         VerifierKey verifierKey = configuredKey(origin);
         if (verifierKey == null) {
-            drawn = KeyFiles.generate(environment.randomness());
-            verifierKey = drawn.verifierKey(origin);
+            generatedKey = KeyFiles.generate(environment.randomness());
+            verifierKey = generatedKey.verifierKey(origin);
         }
         Batch batch = new Batch(
                 "",
@@ -90,8 +92,8 @@ public final class LedgerBootstrap {
                 List.of(Batch.NO_SALT, Batch.NO_SALT),
                 null);
         archiveEarlierKeys();
-        if (drawn != null) {
-            files.write(verifierKey.keyId(), drawn);
+        if (generatedKey != null) {
+            files.write(verifierKey.keyId(), generatedKey);
         }
         LocalAnchor.begin(fileSystem, keys, origin);
         Applied applied =
@@ -103,20 +105,21 @@ public final class LedgerBootstrap {
         state.publishAll();
     }
 
-    /** The key of the configured signer or file, or null. */
+    /** Returns the public key of the configured external signer or key file, or null if neither is configured. */
     private @Nullable VerifierKey configuredKey(Origin origin) throws IOException {
-        VerifierKey outside;
+        VerifierKey externalKey;
         try {
-            outside = files.newestOfSigner(origin);
+            externalKey = files.newestOfSigner(origin);
         } catch (CannotSignException e) {
             throw new CannotSignException("a new database needs its first key, but " + e.getMessage(), e);
         }
-        SigningKey given = outside == null ? files.readGiven() : null;
-        return given == null ? outside : given.verifierKey(origin);
+        SigningKey given = externalKey == null ? files.readGiven() : null;
+        return given == null ? externalKey : given.verifierKey(origin);
     }
 
     /**
-     * Renames existing keys and anchors. They belong to an interrupted founding, or to a ledger that is no longer here.
+     * Appends {@code .unused} to the names of existing key files and of the anchor file. They belong to an interrupted
+     * bootstrap, or to a ledger that is no longer in this directory.
      */
     private void archiveEarlierKeys() throws IOException {
         for (String name : fileSystem.list(keys)) {

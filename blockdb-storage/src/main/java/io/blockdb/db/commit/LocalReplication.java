@@ -19,28 +19,32 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The replication of a database outside a cluster. Applies each group in the calling thread, syncs it if the options
- * require that, and publishes it.
+ * The {@link Replication} of a standalone database, which has nothing to replicate. It applies each group of batches in
+ * the calling thread, fsyncs the ledger unless that is left to the background, and publishes the block to readers.
  */
 public final class LocalReplication implements Replication {
     private final BlockAppender appender;
     private final LedgerState state;
     private final Clock clock;
-    private final boolean syncBeforeAnswer;
+    private final boolean syncBeforeAck;
 
-    /** @param options if {@link Options#walSyncIntervalMillis} is 0, each group is synced before it is answered */
+    /**
+     * Creates the replication of a standalone database.
+     *
+     * @param options if {@link Options#walSyncIntervalMillis} is 0, each group is synced before it is acknowledged
+     */
     public LocalReplication(BlockAppender appender, Options options) {
         this.appender = appender;
         this.state = appender.state();
         this.clock = options.environment().clock();
-        this.syncBeforeAnswer = options.walSyncIntervalMillis() == 0;
+        this.syncBeforeAck = options.walSyncIntervalMillis() == 0;
     }
 
     @Override
     public CompletableFuture<List<Outcome>> replicate(List<Batch> batches) {
         try {
             Applied applied = appender.apply(new Proposal(Position.NONE, clock.micros(), null, batches));
-            if (syncBeforeAnswer && applied.head() != null) {
+            if (syncBeforeAck && applied.head() != null) {
                 state.sync();
             }
             state.publishAll();
@@ -50,10 +54,14 @@ public final class LocalReplication implements Replication {
         }
     }
 
-    /** Returns the exception for the writer. An unexpected failure also stops the engine. */
+    /**
+     * Converts a failure of the write path into the exception that the writer receives: the failure itself if nothing
+     * was written, and otherwise an {@link OutcomeUnknownException}. An unchecked failure also makes the database
+     * read-only.
+     */
     static IOException answerTo(Throwable failure, LedgerState state) {
         if (failure instanceof IOException e) {
-            // The engine has not failed if only a read that the decision needs has.
+            // If the engine has not failed, only a read for the decision went wrong, and nothing was written.
             boolean unchanged = e instanceof ReadOnlyException || e instanceof DiskFullException || !state.hasFailed();
             return unchanged ? e : outcomeUnknown(e);
         }
@@ -68,7 +76,7 @@ public final class LocalReplication implements Replication {
                 cause);
     }
 
-    /** No other member has to agree. */
+    /** Returns at once, because a standalone database needs no other member's agreement to sign. */
     @Override
     public void awaitAgreement(long blocks, Hash root) {}
 

@@ -11,15 +11,15 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The replication of a member's database that is opened without its cluster, or of a shard in a backup copy. It refuses
- * every write, because the cluster would put another block at the same height. The database can still be read, signed,
- * backed up and repaired.
+ * A {@link Replication} that rejects every write. It is used for a member's directory that is opened without its
+ * cluster, and for a shard in a snapshot backup. A write there would fork the ledger, because the cluster would put
+ * another block at the same height. The database can still be read, signed, backed up and repaired.
  */
 public final class OfflineMemberReplication implements Replication {
-    private final String refusal;
+    private final String rejectionMessage;
 
-    private OfflineMemberReplication(String refusal) {
-        this.refusal = refusal;
+    private OfflineMemberReplication(String rejectionMessage) {
+        this.rejectionMessage = rejectionMessage;
     }
 
     public static OfflineMemberReplication ofMember(Path directory) {
@@ -36,7 +36,7 @@ public final class OfflineMemberReplication implements Replication {
     }
 
     public ReadOnlyException refusal() {
-        return new ReadOnlyException(refusal, null);
+        return new ReadOnlyException(rejectionMessage, null);
     }
 
     @Override
@@ -49,7 +49,7 @@ public final class OfflineMemberReplication implements Replication {
         return false;
     }
 
-    /** The cluster has committed every block here. */
+    /** Returns at once, because the cluster has already committed every block of this ledger. */
     @Override
     public void awaitAgreement(long blocks, Hash root) {}
 

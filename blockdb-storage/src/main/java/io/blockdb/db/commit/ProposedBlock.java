@@ -31,10 +31,10 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns a proposal into the next block: decides its batches, and encodes the entries of the accepted ones. Writes
- * nothing.
+ * Builds the next block from a proposal: accepts or rejects each batch, and encodes the entries of the accepted ones.
+ * It writes nothing to disk.
  *
- * <p>Threading: the committer only.
+ * <p>Threading: confined to the thread that holds the commit lock.
  */
 final class ProposedBlock {
     private final Proposal proposal;
@@ -44,7 +44,10 @@ final class ProposedBlock {
     private final long timestamp;
     private final List<Decision> decisions;
 
-    /** {@code head} and {@code ledgerId} are null if the ledger has no block yet. */
+    /**
+     * Begins the block that follows {@code head}. Both {@code head} and {@code ledgerId} are null if the ledger has no
+     * block yet.
+     */
     ProposedBlock(Proposal proposal, @Nullable LedgerPoint head, @Nullable LedgerId ledgerId, DecisionView view) {
         this.proposal = proposal;
         this.before = head == null ? Ledger.GENESIS : head;
@@ -54,13 +57,16 @@ final class ProposedBlock {
         this.decisions = new ArrayList<>(proposal.batches().size());
     }
 
-    /** Decides all batches. The result tells which tables and which level they leave. */
+    /**
+     * Accepts or rejects each batch in order. The returned decider has the changed tables and the feature version after
+     * the block.
+     */
     BatchDecider decide(TableCatalog catalog, UniqueIndexes unique, OpenParts parts, int level) throws IOException {
         List<OpenPart> open = level < ShardsTable.LEVEL ? List.of() : parts.at(before.entries());
         BatchDecider decider =
                 new BatchDecider(view, catalog, unique, open, level, ledgerId, timestamp, proposal.timestamp());
         for (Batch batch : proposal.batches()) {
-            String unfit = timestamp > EntryLeaf.NUMBER_MAX
+            String rejection = timestamp > EntryLeaf.NUMBER_MAX
                     ? "the proposal's time " + timestamp
                             + " is over 2^53 - 1; correct the clock of the node that proposes"
                     : GenesisRules.problem(
@@ -69,9 +75,9 @@ final class ProposedBlock {
                             proposal.ledgerId() != null,
                             planned().isEmpty());
             decisions.add(
-                    unfit == null
+                    rejection == null
                             ? decider.decide(batch)
-                            : new Decision.Refused(new RefusedException(Reason.INVALID, List.of(), unfit)));
+                            : new Decision.Refused(new RefusedException(Reason.INVALID, List.of(), rejection)));
         }
         return decider;
     }
@@ -80,12 +86,15 @@ final class ProposedBlock {
         return decisions;
     }
 
-    /** What the accepted batches add. */
+    /** Returns the entries that the accepted batches add, in ledger order and not yet encoded. */
     List<Planned> planned() {
         return view.planned();
     }
 
-    /** For each decision that names a batch of an earlier block, the header of that block; null for the others. */
+    /**
+     * Returns one element per batch: the header of the earlier block that already contains the batch, or null if there
+     * is none.
+     */
     List<@Nullable BlockHeader> earlierBlocks(LastBlockCache lastBlock) throws IOException {
         List<@Nullable BlockHeader> headers = new ArrayList<>(decisions.size());
         for (Decision decision : decisions) {
@@ -97,7 +106,7 @@ final class ProposedBlock {
         return headers;
     }
 
-    /** Encodes what is planned. */
+    /** Encodes the entries of the accepted batches. */
     List<BlockEntry> entries() {
         List<Planned> planned = planned();
         List<BlockEntry> entries = new ArrayList<>(planned.size());
@@ -107,14 +116,17 @@ final class ProposedBlock {
         return entries;
     }
 
-    /** What a writer has prepared for a block with the {@link #entries}, or null. */
+    /**
+     * Returns the block that the writer of the first batch has precomputed, or null if there is none or it does not
+     * match {@code entries}.
+     */
     @Nullable
     PreparedBlock prepared(List<BlockEntry> entries) {
         PreparedBlock prepared = proposal.batches().get(0).takePreparedBlock();
         return prepared != null && prepared.matches(entries) ? prepared : null;
     }
 
-    /** The header of the block with the {@link #entries}. */
+    /** Builds the block's header, with the Merkle root of {@code entries}. */
     BlockHeader header(List<BlockEntry> entries, @Nullable PreparedBlock prepared) {
         Hash root = prepared == null ? root(entries) : prepared.root(entries);
         assert prepared == null || root.equals(root(entries));

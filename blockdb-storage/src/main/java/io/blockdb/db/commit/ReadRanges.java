@@ -8,7 +8,8 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Joins the ranges that a transaction has read, so that a key counts once against its limit, however often it was read.
+ * Merges the overlapping key ranges that a transaction has read. A key then counts only once against the limit on a
+ * batch's conditions, however often it was read.
  */
 public final class ReadRanges {
     private static final Comparator<Condition.RangeUnchanged> BY_BEGINNING = Comparator.comparing(
@@ -18,8 +19,8 @@ public final class ReadRanges {
     private ReadRanges() {}
 
     /**
-     * The conditions on keys, and then ranges that do not overlap. A joined range must be unchanged since its first
-     * read.
+     * Returns the conditions on single keys, followed by the range conditions with overlapping ranges merged. A merged
+     * range must be unchanged since the earliest of its reads.
      */
     public static List<Condition> joined(List<Condition> conditions) {
         List<Condition> joined = new ArrayList<>(conditions.size());
@@ -34,7 +35,7 @@ public final class ReadRanges {
         ranges.sort(BY_BEGINNING);
         for (Condition.RangeUnchanged next : ranges) {
             int last = joined.size() - 1;
-            if (last >= 0 && joined.get(last) instanceof Condition.RangeUnchanged before && reaches(before, next)) {
+            if (last >= 0 && joined.get(last) instanceof Condition.RangeUnchanged before && overlaps(before, next)) {
                 joined.set(last, union(before, next));
             } else {
                 joined.add(next);
@@ -43,7 +44,7 @@ public final class ReadRanges {
         return joined;
     }
 
-    private static boolean reaches(Condition.RangeUnchanged before, Condition.RangeUnchanged next) {
+    private static boolean overlaps(Condition.RangeUnchanged before, Condition.RangeUnchanged next) {
         byte[] from = next.range().from();
         return before.table().equals(next.table())
                 && (from == null || before.range().contains(from));

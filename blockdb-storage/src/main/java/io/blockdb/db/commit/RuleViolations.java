@@ -17,16 +17,18 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * The puts of a batch that fail the rules of their tables, as this replica knows them. The batch is proposed all the
- * same: only the ledger knows whether a rule is still the newest, and whether the batch repeats an earlier one.
+ * The puts of a batch that violate the constraints ("rules") of their tables, according to this replica's current
+ * state. The batch is proposed despite violations. Only when it is applied is it known whether a constraint is still
+ * current, and whether the batch repeats an earlier one.
  *
- * @param entries as in {@link Batch.RuleCheck}
- * @param messages by the numbers of the puts
+ * @param entries the number of ledger entries from which the constraints were read; 0 if none of the tables has ever
+ *     had one
+ * @param messages the error message of each violating put, by its index in the batch
  */
 record RuleViolations(long entries, Map<Integer, String> messages) {
     private static final RuleViolations NO_RULES = new RuleViolations(0, Map.of());
 
-    /** Checks the values, in the caller's thread. */
+    /** Checks the values of a batch's puts against the constraints of their tables, in the caller's thread. */
     static RuleViolations of(List<Operation> operations, LedgerState state) throws IOException {
         if (state.level() < RulesTable.LEVEL) {
             return NO_RULES;
@@ -58,7 +60,7 @@ record RuleViolations(long entries, Map<Integer, String> messages) {
         return anyRule ? new RuleViolations(entries, messages) : NO_RULES;
     }
 
-    /** What the batch tells the replicas. */
+    /** Returns the result in the form that is attached to the batch, so that replicas need not evaluate constraints. */
     Batch.RuleCheck check() {
         return entries == 0
                 ? Batch.RuleCheck.NONE
@@ -67,16 +69,18 @@ record RuleViolations(long entries, Map<Integer, String> messages) {
     }
 
     /**
-     * A refusal because of these violations gets the message of the first, and names all puts that have this message.
+     * Adds the details to a rejection for a constraint violation. The result has the message of the first violation,
+     * and lists all puts with that same message. Any other rejection is returned unchanged.
      */
-    RefusedException explained(RefusedException refusal) {
-        if (refusal.reason() != RefusedException.Reason.RULE_VIOLATED) {
-            return refusal;
+    RefusedException explained(RefusedException rejection) {
+        if (rejection.reason() != RefusedException.Reason.RULE_VIOLATED) {
+            return rejection;
         }
-        String first = Objects.requireNonNull(messages.get(refusal.operations().get(0)));
+        String first =
+                Objects.requireNonNull(messages.get(rejection.operations().get(0)));
         return new RefusedException(
-                refusal.reason(),
-                refusal.operations().stream()
+                rejection.reason(),
+                rejection.operations().stream()
                         .filter(number -> first.equals(messages.get(number)))
                         .toList(),
                 first);

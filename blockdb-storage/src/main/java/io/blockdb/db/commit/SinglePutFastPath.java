@@ -24,15 +24,15 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A shorter way for the most common write of an embedded database: one put that no rule can refuse, while nobody else
- * writes. It appends the same block as {@code Engine.apply}, without the objects of batch, proposal and decision. It
- * refuses nothing itself, but leaves every other case to the {@link CommitPipeline}.
+ * A fast path for the most common write of an embedded database: a single unsynced put that no check can reject, while
+ * no other thread writes. It appends the same block as {@code Engine.apply}, without allocating a batch, a proposal and
+ * a decision. It never rejects a put, but leaves every other case to the {@link CommitPipeline}.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe. A put becomes the pipeline's group leader, and takes the commit lock.
  */
 final class SinglePutFastPath {
 
-    /** For longer values the shorter way saves nothing worth mentioning. */
+    /** The longest value for the fast path, in bytes. For longer values the saving is negligible. */
     private static final int VALUE_LENGTH_MAX = 64 << 10;
 
     private static final byte[] NO_AUTHOR = {};
@@ -41,11 +41,17 @@ final class SinglePutFastPath {
     private final CommitPipeline pipeline;
     private final Environment.Clock clock;
 
-    /** Whether a put can be refused because of other keys. That needs an index, a rule or a layout of shards. */
+    /**
+     * Whether the ledger has a secondary index, a constraint or a shard layout. Any of these can reject a put, and so
+     * disables the fast path.
+     */
     private volatile boolean dependsOnOtherKeys;
 
-    /** The ledger had none of these when it had this many entries. Used only while the state is changed. */
-    private long independentAt = -1;
+    /**
+     * The ledger's entry count after the last fast-path put, or -1. While the count is the same,
+     * {@link #dependsOnOtherKeys} need not be recomputed. Guarded by the commit lock.
+     */
+    private long checkedAtEntries = -1;
 
     SinglePutFastPath(LedgerState state, CommitPipeline pipeline, Environment.Clock clock) {
         this.state = state;
@@ -54,9 +60,9 @@ final class SinglePutFastPath {
     }
 
     /**
-     * Appends and publishes a put, without a sync. Fails as {@link CommitPipeline#commit} does.
+     * Appends and publishes a put, without an fsync. Throws the same I/O exceptions as {@link CommitPipeline#commit}.
      *
-     * @return null if the put must go through the pipeline; nothing was changed
+     * @return the commit, or null if the put must go through the pipeline; nothing was changed then
      */
     @Nullable
     Commit put(TableName table, byte[] key, byte[] value) throws IOException {
@@ -86,7 +92,7 @@ final class SinglePutFastPath {
         LsmIndex index = state.index();
         Ledger ledger = state.ledger();
         LedgerPoint before = ledger.head();
-        if (before != null && before.entries() != independentAt && state.level() >= IndexesTable.UNIQUE_LEVEL) {
+        if (before != null && before.entries() != checkedAtEntries && state.level() >= IndexesTable.UNIQUE_LEVEL) {
             dependsOnOtherKeys = index.hasEntries(SystemTables.INDEXES)
                     || index.hasEntries(SystemTables.RULES)
                     || index.hasEntries(SystemTables.SHARDS);
@@ -110,7 +116,7 @@ final class SinglePutFastPath {
                 Hash.of(entry.leafHash()));
         ledger.keepFree(index.unflushedBytes());
         Ledger.AppendResult appended = ledger.append(header, List.of(entry), Position.NONE);
-        ValueLocation place = ledger.appendedValuePlace(appended, 0, entry);
+        ValueLocation location = ledger.appendedValuePlace(appended, 0, entry);
         index.insert(
                 table,
                 key,
@@ -120,14 +126,14 @@ final class SinglePutFastPath {
                 EntryLeaf.KIND_PUT,
                 0,
                 entry.value().value(),
-                place);
+                location);
         if (index.deadRanges().inUse()) {
             index.deadRanges().inserted(table, key);
         }
         LedgerPoint head = Objects.requireNonNull(ledger.head());
         index.blockInserted(head);
         state.throttle().charge((long) entry.leaf().length + entry.value().value().length);
-        independentAt = head.entries();
+        checkedAtEntries = head.entries();
         state.publication().publishAll(head);
         return Optional.of(
                 new Commit(before.entries(), 1, header.height(), appended.hash(), header.timestamp(), false));

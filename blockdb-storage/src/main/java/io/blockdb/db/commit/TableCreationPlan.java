@@ -22,15 +22,16 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a call that creates a table may propose, given what the ledger says about that table.
+ * Plans the batch for a request to create a table with properties, given the table's current state in the ledger.
  *
- * <p>A batch cannot have a condition on a table's properties. Its only guard is {@link Operation.CreateTable}, which
- * has the batch refused if the table was created meanwhile. So {@code erase_after} and a rule are proposed only
- * together with it. An existing table gets only a longer {@code keep}, which no alter can have shortened, and its first
- * proofs.
+ * <p>A batch cannot have a condition on a table's properties. Its only guard against a concurrent change is
+ * {@link Operation.CreateTable}, which gets the batch rejected if the table was created meanwhile. So
+ * {@code erase_after} and a constraint are proposed only together with that operation. An existing table gets only two
+ * kinds of change: a longer {@code keep}, which is safe because no alter can shorten it, and its first {@code proved}
+ * setting.
  *
- * <p>A table that was only written to is not created yet, but an alter can have given it periods or a rule. It keeps
- * these.
+ * <p>A table that has only been written to does not count as created, but an alter may have given it retention periods
+ * or a constraint. The plan leaves those as they are.
  */
 public final class TableCreationPlan {
     private final Operation.CreateTable create;
@@ -39,17 +40,22 @@ public final class TableCreationPlan {
     private final List<String> applied = new ArrayList<>();
     private final Map<String, String> differences = new HashMap<>();
 
-    /** @param asked a {@link Operation.CreateTable}, followed by the properties of that table */
-    public TableCreationPlan(List<Operation> asked, ReadView view) throws IOException {
-        create = (Operation.CreateTable) asked.get(0);
+    /**
+     * Compares a request with the table's state in {@code view}.
+     *
+     * @param requested an {@link Operation.CreateTable}, followed by the operations that set the table's properties
+     */
+    public TableCreationPlan(List<Operation> requested, ReadView view) throws IOException {
+        create = (Operation.CreateTable) requested.get(0);
         byte[] key = create.table().toString().getBytes(StandardCharsets.UTF_8);
         byte[] declared = view.get(SystemTables.TABLES, key);
         exists = declared != null;
         TableInfo wanted = new TableInfo(create.table(), create.policy(), create.erasable(), true);
         if (declared != null && !TablesTable.parse(key, declared).equals(wanted)) {
-            return; // The ledger refuses the creation, and says why.
+            return; // The table exists with another policy or erasability. Applying the creation rejects it with the
+            // reason.
         }
-        for (Operation property : asked.subList(1, asked.size())) {
+        for (Operation property : requested.subList(1, requested.size())) {
             if (property instanceof Operation.SetRetention set) {
                 planRetention(set, view.get(SystemTables.RETENTION, key));
             } else if (property instanceof Operation.SetProved set) {
@@ -79,7 +85,8 @@ public final class TableCreationPlan {
         if (set.keep() != UNCHANGED && set.keep() != current.keep().toSeconds()) {
             boolean fits = current.eraseAfter().isZero()
                     || set.keep() <= current.eraseAfter().toSeconds();
-            // The ledger refuses a keep that does not fit. That is right unless the call has asked for room too.
+            // A keep longer than erase_after is proposed, to be rejected with the reason. The exception is a request
+            // whose own new erase_after was withheld: it only gets a reported difference.
             if (set.keep() > current.keep().toSeconds() && (fits || !withheld)) {
                 keep = set.keep();
                 applied.add("keep");
@@ -114,7 +121,10 @@ public final class TableCreationPlan {
         }
     }
 
-    /** The batch to propose. If there is nothing to write, the ledger answers it with the table's entry. */
+    /**
+     * Returns the operations to propose. If nothing needs to change, that is the creation alone, whose result is the
+     * table's existing entry.
+     */
     public List<Operation> operations() {
         List<Operation> all = new ArrayList<>(changes);
         if (!exists || all.isEmpty()) {

@@ -41,10 +41,11 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The write path of an open database. Generates salts, checks values, prepares batches in the caller's thread, and
- * hands them to the commit pipeline.
+ * The entry point for all writes to an open database. In the caller's thread it generates salts, checks limits and
+ * constraints, and builds the batch. It then passes the batch to the {@link CommitPipeline}. Waiting for key locks is
+ * up to the caller.
  *
- * <p>Threading: all methods may be called from any thread.
+ * <p>Threading: thread-safe.
  */
 public final class WritePath {
     private final Environment environment;
@@ -52,16 +53,23 @@ public final class WritePath {
     private final Breaks breaks;
     private final @Nullable Replication replication;
 
-    /** Null if the database is written through its engine only. */
+    /**
+     * The group commit pipeline; null if the database was opened without a replication, and is written only through
+     * {@code Engine}.
+     */
     private final @Nullable CommitPipeline pipeline;
 
-    private final ExecutorService leaders;
+    private final ExecutorService leaderExecutor;
     private final @Nullable BackgroundSync syncer;
 
-    /** Null if puts are replicated, synced before their answer, or timed. */
+    /** The fast path for single puts; null if writes are replicated, synced before their acknowledgement, or timed. */
     private final @Nullable SinglePutFastPath fastPath;
 
-    /** @param replication null if the database is written through its engine only */
+    /**
+     * Creates the write path, and starts the background fsync if {@code wal_sync_interval} is above 0.
+     *
+     * @param replication orders and commits the writes; null if the database is written only through {@code Engine}
+     */
     public WritePath(
             LedgerState state,
             FieldIndexes indexes,
@@ -72,7 +80,7 @@ public final class WritePath {
         this.state = state;
         this.breaks = breaks;
         this.replication = replication;
-        this.leaders = new ThreadPoolExecutor(
+        this.leaderExecutor = new ThreadPoolExecutor(
                 1,
                 1,
                 0,
@@ -83,7 +91,12 @@ public final class WritePath {
         this.pipeline = replication == null
                 ? null
                 : new CommitPipeline(
-                        state, indexes, replication, new BreakWriter(state, breaks, replication), options, leaders);
+                        state,
+                        indexes,
+                        replication,
+                        new BreakWriter(state, breaks, replication),
+                        options,
+                        leaderExecutor);
         this.syncer = options.walSyncIntervalMillis() > 0 && !options.readOnly()
                 ? new BackgroundSync(state, options.walSyncIntervalMillis())
                 : null;
@@ -95,7 +108,7 @@ public final class WritePath {
                 : null;
     }
 
-    /** As {@code BlockDb.put(TableName, byte[], byte[])}, without waiting for locks. */
+    /** Commits a single put without author or expiry, on the fast path if possible. Does not wait for key locks. */
     public Commit put(TableName table, byte[] key, byte[] value) throws IOException {
         Commit commit = fastPath == null ? null : fastPath.put(table, key, value);
         return commit == null
@@ -110,12 +123,15 @@ public final class WritePath {
         return commit;
     }
 
-    /** As {@code BlockDb.write}, without waiting for locks. */
+    /** Commits a batch and waits for the result. Does not wait for key locks. */
     public Commit write(WriteBatch batch) throws IOException {
         return write(batch.operations(), batch.author(), batch.requestId(), batch.conditions());
     }
 
-    /** As {@link #write(WriteBatch)}. */
+    /**
+     * Commits operations as one batch and waits for the result. If a table became erasable or got another constraint
+     * meanwhile, prepares the batch again and retries. Does not wait for key locks.
+     */
     public Commit write(
             List<Operation> operations, String author, byte @Nullable [] requestId, List<Condition> conditions)
             throws IOException {
@@ -133,17 +149,24 @@ public final class WritePath {
         }
     }
 
-    /** As {@code BlockDb.writeAsync}. */
-    public CompletableFuture<Commit> writeAsync(WriteBatch batch, Executor answers) throws IOException {
-        return writeAsync(batch, false, answers);
+    /**
+     * Commits a batch asynchronously. The future completes in {@code callbackExecutor}. Does not wait for key locks.
+     */
+    public CompletableFuture<Commit> writeAsync(WriteBatch batch, Executor callbackExecutor) throws IOException {
+        return writeAsync(batch, false, callbackExecutor);
     }
 
-    /** @param verified as in {@link CommitPipeline#commitAsync} */
-    public CompletableFuture<Commit> writeAsync(WriteBatch batch, boolean verified, Executor answers)
+    /**
+     * Commits a batch asynchronously. The future completes in {@code callbackExecutor}.
+     *
+     * @param verified whether the author will verify the commit, so that the batch must follow no other author's batch
+     *     in its block (see {@link CommitPipeline#commitAsync})
+     */
+    public CompletableFuture<Commit> writeAsync(WriteBatch batch, boolean verified, Executor callbackExecutor)
             throws IOException {
         CommitPipeline commits = pipeline();
         CompletableFuture<Commit> future = new CompletableFuture<>();
-        commitAsync(commits, batch, verified, answers, future);
+        commitAsync(commits, batch, verified, callbackExecutor, future);
         return future;
     }
 
@@ -151,18 +174,18 @@ public final class WritePath {
             CommitPipeline commits,
             WriteBatch batch,
             boolean verified,
-            Executor answers,
+            Executor callbackExecutor,
             CompletableFuture<Commit> future)
             throws IOException {
         Batch prepared = prepare(batch.operations(), batch.author(), batch.requestId(), batch.conditions());
         RuleViolations violations = RuleViolations.of(prepared.operations(), state);
-        commits.commitAsync(prepared.checked(violations.check()), verified, answers, (commit, failure) -> {
+        commits.commitAsync(prepared.checked(violations.check()), verified, callbackExecutor, (commit, failure) -> {
             if (failure == null) {
                 future.complete(written(Objects.requireNonNull(commit)));
             } else if (failure instanceof RefusedException e
                     && e.reason() == RefusedException.Reason.TABLE_CHANGED
                     && batch.isRetried()) {
-                commitAgain(commits, batch, verified, answers, future);
+                commitAgain(commits, batch, verified, callbackExecutor, future);
             } else {
                 future.completeExceptionally(failure instanceof RefusedException e ? violations.explained(e) : failure);
             }
@@ -173,16 +196,19 @@ public final class WritePath {
             CommitPipeline commits,
             WriteBatch batch,
             boolean verified,
-            Executor answers,
+            Executor callbackExecutor,
             CompletableFuture<Commit> future) {
         try {
-            commitAsync(commits, batch, verified, answers, future);
+            commitAsync(commits, batch, verified, callbackExecutor, future);
         } catch (IOException | RuntimeException | Error e) {
             future.completeExceptionally(e);
         }
     }
 
-    /** Generates the salts and checks the limits, in the caller's thread. */
+    /**
+     * Builds a batch in the caller's thread: generates the salts, and checks the size limits and that all members
+     * support the batch.
+     */
     private Batch prepare(
             List<Operation> operations, String author, byte @Nullable [] requestId, List<Condition> conditions) {
         int level = operations.isEmpty() ? 0 : levelToRead(operations.get(0));
@@ -197,7 +223,8 @@ public final class WritePath {
     }
 
     /**
-     * The level that all members must know before they get a batch with this first operation, even if they refuse it.
+     * Returns the feature version that every member needs in order to decode a batch with this first operation, even
+     * just to reject it; 0 if any version can.
      */
     private static int levelToRead(Operation first) {
         if (first instanceof Operation.RaiseLevel raise) {
@@ -240,7 +267,7 @@ public final class WritePath {
         return pipeline().commit(prepare(operations, author, null, List.of()));
     }
 
-    /** The lock manager of the cluster, or null if this database's locks concern no other node. */
+    /** Returns the cluster's lock manager, or null if locks are local to this database. */
     public @Nullable DistributedLocks distributedLocks() {
         return replication == null ? null : replication.locks();
     }
@@ -249,7 +276,11 @@ public final class WritePath {
         return breaks;
     }
 
-    /** As {@code ShardLedger.record}. */
+    /**
+     * Stores a recording gap durably in a file, shares it with the other members, and tries to commit its entry. The
+     * entry is left to a later write if a member lacks the feature version, if the disk is full, if the outcome is
+     * unknown, or if a write could fork a cluster's ledger. Idempotent.
+     */
     public void record(Break added) throws IOException {
         CommitPipeline commits = pipeline();
         Replication members = Objects.requireNonNull(replication);
@@ -263,23 +294,27 @@ public final class WritePath {
                 if (e.reason() != RefusedException.Reason.LEVEL_CONFLICT) {
                     throw e;
                 }
-                // The level could not be raised after all, so the break waits.
+                // The feature version could not be raised after all, so the recording gap stays pending.
             } catch (DiskFullException | OutcomeUnknownException e) {
-                // The break is stored and in force, and the next write tries again.
+                // The recording gap is already stored and in effect. The next write retries its entry.
             }
         }
     }
 
-    /** Without its cluster, a ledger does not know whether other members have survived with more blocks. */
+    /**
+     * Returns whether a write could fork a cluster's ledger. That is so for a member or a restored cluster backup that
+     * is opened standalone, because other members may have survived with more blocks.
+     */
     private boolean mayFork() throws IOException {
         return replication instanceof OfflineMemberReplication
                 || (replication instanceof LocalReplication && breaks.isRestoredFromCluster());
     }
 
     /**
-     * Whether the database may add an entry of its own that needs a level of the rules.
+     * Returns whether a background task may commit a maintenance entry that needs a given feature version.
      *
-     * @throws RefusedException if a member runs an older release, or has not said which
+     * @throws RefusedException if the version must be raised, and a member runs an older release or has not reported
+     *     its release
      */
     public boolean mayWriteUpkeep(int level) throws IOException {
         if (replication == null || mayFork()) {
@@ -288,42 +323,47 @@ public final class WritePath {
         if (state.level() >= level) {
             return true;
         }
-        replication.requireLevel(level); // Asks the members now.
+        replication.requireLevel(level); // Queries the members now.
         return replication.allKnow(level);
     }
 
     /**
-     * As {@code Store.define}. Raises the level of the rules in the same batch, so that a refusal leaves it as it was.
+     * Commits schema changes as one batch, leaving out those that are already in effect. If they need a higher feature
+     * version, the same batch raises it, so that a rejection leaves the version unchanged.
      */
-    public Commit define(List<Operation> asked, String author) throws IOException {
-        List<Operation> definitions = needed(asked);
+    public Commit define(List<Operation> requested, String author) throws IOException {
+        List<Operation> definitions = needed(requested);
         int level = FeatureVersionTable.neededBy(definitions);
-        List<Operation> left = new ArrayList<>(definitions);
+        List<Operation> remaining = new ArrayList<>(definitions);
         for (; ; ) {
-            boolean raises = level > FeatureVersionTable.FIRST && state.level() < level;
+            boolean raisesLevel = level > FeatureVersionTable.FIRST && state.level() < level;
             try {
-                return raises ? commitRaisingLevel(level, left, author) : system(left, author);
+                return raisesLevel ? commitRaisingLevel(level, remaining, author) : system(remaining, author);
             } catch (RefusedException e) {
-                int shift = raises ? 1 : 0;
+                int shift = raisesLevel ? 1 : 0;
                 if (e.reason() == RefusedException.Reason.PARTLY_STORED) {
-                    if (left.get(0) instanceof Operation.CreateTable
+                    if (remaining.get(0) instanceof Operation.CreateTable
                             && e.operations().contains(shift)) {
-                        throw e; // The other definitions were meant for a new table.
+                        throw e; // The table exists, and the other definitions were meant for a new one.
                     }
-                    left = withoutExisting(left, i -> e.operations().contains(i + shift));
-                } else if (e.reason() != RefusedException.Reason.LEVEL_CONFLICT || !raises || state.level() < level) {
+                    remaining = withoutExisting(remaining, i -> e.operations().contains(i + shift));
+                } else if (e.reason() != RefusedException.Reason.LEVEL_CONFLICT
+                        || !raisesLevel
+                        || state.level() < level) {
                     throw e;
                 }
-                // Otherwise somebody else has raised the level further meanwhile.
+                // Retry: without the existing definitions, or because another writer has raised the feature version
+                // meanwhile.
             }
         }
     }
 
     /**
-     * The definitions without a switch to off for a table that was never proved, because that must not raise the level.
+     * Returns the schema changes without any that turn proofs off for a table that was never proved. Such a change has
+     * no effect, and must not raise the feature version.
      *
-     * @throws RefusedException if there is nothing else
-     * @throws IllegalArgumentException if a rule cannot be read
+     * @throws RefusedException if that is the only change
+     * @throws IllegalArgumentException if a constraint cannot be parsed
      */
     public List<Operation> needed(List<Operation> definitions) throws IOException {
         List<Operation> needed = new ArrayList<>();
@@ -344,13 +384,16 @@ public final class WritePath {
         return needed;
     }
 
-    /** The definitions that are not in force yet. If all are, the last one, whose entry is then the answer. */
-    private static List<Operation> withoutExisting(List<Operation> definitions, IntPredicate stands) {
-        List<Operation> left = IntStream.range(0, definitions.size())
-                .filter(stands.negate())
+    /**
+     * Returns the definitions that are not in effect yet. If all are, returns the last one, whose existing entry then
+     * becomes the result of the commit.
+     */
+    private static List<Operation> withoutExisting(List<Operation> definitions, IntPredicate isInEffect) {
+        List<Operation> remaining = IntStream.range(0, definitions.size())
+                .filter(isInEffect.negate())
                 .mapToObj(definitions::get)
                 .toList();
-        return left.isEmpty() ? List.of(definitions.get(definitions.size() - 1)) : left;
+        return remaining.isEmpty() ? List.of(definitions.get(definitions.size() - 1)) : remaining;
     }
 
     private Commit commitRaisingLevel(int level, List<Operation> definitions, String author) throws IOException {
@@ -366,39 +409,47 @@ public final class WritePath {
                 both.existing());
     }
 
-    /** As {@code ShardLedger.admit}. */
+    /**
+     * Applies backpressure to a transaction before its first step of two-phase commit. The future completes when the
+     * throttle admits this many bytes. Its dependent actions must not block.
+     */
     public CompletableFuture<Void> admit(long bytes) throws IOException {
         return pipeline().admit(bytes);
     }
 
-    /** As {@code ShardLedger.propose}. */
+    /**
+     * Commits operations asynchronously, for two-phase commit. Does not retry if a table has changed. The future
+     * completes in the committing thread, so its dependent actions must not block.
+     *
+     * @param linger how long the batch may wait to share the block of the next write; zero commits it at once
+     */
     public CompletableFuture<Commit> propose(
             List<Operation> operations,
             String author,
             byte @Nullable [] requestId,
             List<Condition> conditions,
-            Duration patience)
+            Duration linger)
             throws IOException {
         CommitPipeline commits = pipeline();
         Batch batch = prepare(operations, author, requestId, conditions);
         RuleViolations violations = RuleViolations.of(operations, state);
         CompletableFuture<Commit> future = new CompletableFuture<>();
-        CommitPipeline.CommitCallback taker = (commit, failure) -> {
+        CommitPipeline.CommitCallback callback = (commit, failure) -> {
             if (failure == null) {
                 future.complete(written(Objects.requireNonNull(commit)));
             } else {
                 future.completeExceptionally(failure instanceof RefusedException e ? violations.explained(e) : failure);
             }
         };
-        if (patience.isZero()) {
-            commits.commitAsync(batch.checked(violations.check()), false, Runnable::run, taker);
+        if (linger.isZero()) {
+            commits.commitAsync(batch.checked(violations.check()), false, Runnable::run, callback);
         } else {
-            commits.commitWithNext(batch.checked(violations.check()), patience, taker);
+            commits.commitWithNext(batch.checked(violations.check()), linger, callback);
         }
         return future;
     }
 
-    /** The pipeline. Throws if the database accepts no writes now. */
+    /** Returns the pipeline, or throws if the database currently accepts no writes. */
     private CommitPipeline pipeline() throws ReadOnlyException {
         if (pipeline == null) {
             throw new IllegalStateException(
@@ -408,18 +459,18 @@ public final class WritePath {
         return pipeline;
     }
 
-    /** Completes the writes in progress, and waits until all threads of this class have ended. */
+    /** Completes the writes in progress, rejects later ones, and waits until the commit and sync threads have ended. */
     public void close() {
         if (pipeline != null) {
             pipeline.close();
         } else {
             state.stop();
         }
-        leaders.shutdown();
+        leaderExecutor.shutdown();
         awaitThreads();
     }
 
-    /** Waits until all threads of this class have ended, even if the caller is interrupted. */
+    /** Stops the sync thread, and waits for it and for the commit thread, even if the caller is interrupted. */
     private void awaitThreads() {
         boolean interrupted = false;
         for (boolean ended = false; !ended; ) {
@@ -427,7 +478,7 @@ public final class WritePath {
                 if (syncer != null) {
                     syncer.stop();
                 }
-                ended = leaders.awaitTermination(1, TimeUnit.DAYS);
+                ended = leaderExecutor.awaitTermination(1, TimeUnit.DAYS);
             } catch (InterruptedException e) {
                 interrupted = true;
             }

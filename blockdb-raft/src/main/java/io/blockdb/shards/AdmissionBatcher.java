@@ -8,15 +8,16 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Waits for the throttle of a shard on another member. The transactions that arrive during a call share the next one.
+ * Waits for the write throttle (backpressure) of a shard that is held by another member. Transactions that arrive while
+ * a remote call is in flight share the next call.
  *
- * <p>Threading: any thread. One worker at a time makes a call.
+ * <p>Threading: thread-safe. At most one call is in flight, in a worker thread.
  */
 final class AdmissionBatcher {
     private final Executor workers;
     private final Call<Long, ?> call;
 
-    /** Completes with the next call. Null while no transaction waits for that. */
+    /** The future shared by the transactions that wait for the next call, or null if there are none. */
     @GuardedBy("this")
     private @Nullable CompletableFuture<Void> nextCall;
 
@@ -26,13 +27,20 @@ final class AdmissionBatcher {
     @GuardedBy("this")
     private boolean calling;
 
-    /** @param call calls {@link Participant#admit} with a number of bytes */
+    /**
+     * Creates a batcher for one shard.
+     *
+     * @param call invokes {@link Participant#admit} on that shard with a number of bytes
+     */
     AdmissionBatcher(Executor workers, Call<Long, ?> call) {
         this.workers = workers;
         this.call = call;
     }
 
-    /** Returns at once. The future fails if its call does. */
+    /**
+     * Adds {@code bytes} to the next admission call, without blocking. The future completes or fails when that call
+     * does.
+     */
     CompletableFuture<Void> admit(long bytes) {
         CompletableFuture<Void> admitted;
         synchronized (this) {
@@ -62,7 +70,7 @@ final class AdmissionBatcher {
             nextBytes = 0;
         }
         CompletableFuture<?> unused = BlockingCalls.start(workers, () -> call.on(bytes))
-                .whenComplete((answer, failure) -> {
+                .whenComplete((result, failure) -> {
                     if (failure == null) {
                         admitted.complete(null);
                     } else {

@@ -19,20 +19,20 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Merges the changes of all shards between two cuts. The result lacks large values, and may have more records than a
- * page.
+ * Computes the changes between two cross-shard snapshots by merging the diffs of all shards. The result omits large
+ * values, and may contain more records than the query's limit. A null {@code from} means the beginning of the ledgers.
  */
 record CrossShardDiff(ShardRouter router, @Nullable DatedCut from, DatedCut to, Consumer<String> warnings) {
     private static final int PAGE_MIN = 8;
 
-    /** A page of totals asks no further shard after this many entries. */
+    /** The number of examined entries after which a page of totals ends instead of continuing with the next shard. */
     private static final long EXAMINED_MAX = 200_000;
 
     DiffPage run(DiffQuery query) throws IOException {
         return query.output() == DiffQuery.Content.TOTALS ? totals(query) : records(query);
     }
 
-    private DiffPage ask(int shard, DiffQuery query) throws IOException {
+    private DiffPage diffOfShard(int shard, DiffQuery query) throws IOException {
         return router.read(shard, source -> ask(source, query));
     }
 
@@ -41,11 +41,11 @@ record CrossShardDiff(ShardRouter router, @Nullable DatedCut from, DatedCut to, 
             return withoutWarnings(source, query);
         }
         try {
-            ShardReader.DiffWithWarnings answer = source.diffWithWarnings(from, to, query);
-            answer.warnings().forEach(warnings);
-            return answer.page();
+            ShardReader.DiffWithWarnings response = source.diffWithWarnings(from, to, query);
+            response.warnings().forEach(warnings);
+            return response.page();
         } catch (NotServedException e) {
-            // A member of an older release does not warn, but it can list the entries of several users.
+            // Older releases produce no warnings. Derive them here from the entries attributed to several users.
             ActivityQuery filter = ActivityQuery.all().by(query.authors());
             withoutWarnings(source, query.by(JointAuthors.SEVERAL_USERS).keysOnly())
                     .changes()
@@ -54,7 +54,10 @@ record CrossShardDiff(ShardRouter router, @Nullable DatedCut from, DatedCut to, 
         }
     }
 
-    /** Warns of the events that a filter's authors and reference leave out, although they may be what it asks for. */
+    /**
+     * Emits a warning for each event of a change that the filter excludes but that may still be relevant, because the
+     * event is attributed to several users or references (see {@link JointAuthors}).
+     */
     static void warnOf(RecordChange change, ActivityQuery filter, Consumer<String> warnings) {
         for (RecordChange.Event event : change.events()) {
             String warning = filter.wantsAuthor(event.author())
@@ -74,12 +77,15 @@ record CrossShardDiff(ShardRouter router, @Nullable DatedCut from, DatedCut to, 
         try {
             return source.diffWithGaps(from, to, basic);
         } catch (NotServedException e) {
-            // The member may be of a release that counts no gaps.
+            // Fall back to the call of older releases, which does not report fields that the condition could not read.
             return source.diff(from, to, basic).page(query.where().isBlank() ? 0 : -1);
         }
     }
 
-    /** Makes a call that has no substitute in older members, because they would leave its filter out. */
+    /**
+     * Runs a call whose filters release 0.3.0 does not support, and adds upgrade advice if the call is not served.
+     * There is no fallback, because the older calls would ignore the filters.
+     */
     static <R> R withNewFilter(Task<R> call) throws IOException {
         try {
             return call.run();
@@ -92,11 +98,14 @@ record CrossShardDiff(ShardRouter router, @Nullable DatedCut from, DatedCut to, 
         }
     }
 
-    /** The page ends where the first shard has stopped. */
+    /**
+     * Merges one page of changed records from each shard, in key order. The merged page ends at the lowest key at which
+     * any shard's page ended.
+     */
     private DiffPage records(DiffQuery query) throws IOException {
-        DiffQuery share = query.limit(Math.min(
+        DiffQuery shardQuery = query.limit(Math.min(
                 query.limit(), PAGE_MIN + 2 * query.limit() / router.layout().count()));
-        List<DiffPage> pages = router.each(router.all(), shard -> ask(shard, share));
+        List<DiffPage> pages = router.each(router.all(), shard -> diffOfShard(shard, shardQuery));
         byte[] next = pages.stream()
                 .map(DiffPage::next)
                 .filter(Objects::nonNull)
@@ -115,8 +124,8 @@ record CrossShardDiff(ShardRouter router, @Nullable DatedCut from, DatedCut to, 
     }
 
     /**
-     * Totals cannot be cut at a key. So they go from shard to shard, and a position begins with the number of its
-     * shard.
+     * Computes one page of totals. Totals cannot be split at a key, so the shards are read one after another, and the
+     * first byte of a continuation position is the shard number.
      */
     private DiffPage totals(DiffQuery query) throws IOException {
         int shards = router.layout().count();
@@ -127,7 +136,7 @@ record CrossShardDiff(ShardRouter router, @Nullable DatedCut from, DatedCut to, 
         DiffTotals totals = DiffTotals.NONE;
         long examined = 0;
         do {
-            DiffPage page = ask(next[0], query.after(Arrays.copyOfRange(next, 1, next.length)));
+            DiffPage page = diffOfShard(next[0], query.after(Arrays.copyOfRange(next, 1, next.length)));
             totals = totals.plus(page.totals());
             examined += page.examined();
             byte[] key = page.next();

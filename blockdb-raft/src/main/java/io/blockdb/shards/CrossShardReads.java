@@ -15,7 +15,6 @@ import io.blockdb.db.Operation;
 import io.blockdb.db.Query;
 import io.blockdb.db.Revision;
 import io.blockdb.db.ShardLedger;
-import io.blockdb.db.Snapshot;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.TableSize;
 import io.blockdb.db.copies.BreakList;
@@ -46,21 +45,76 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads over several shards. No read sees half of a transaction.
+ * Reads from several shards such that no read sees only some of a transaction's writes.
  *
- * <p>Threading: any thread. Calls block.
+ * <p>The shards have independent Raft logs and no common clock. A cross-shard snapshot ({@link Cut}) is therefore a
+ * vector with one block height for each shard. Two-phase commit creates dependencies between the ledgers
+ * ({@link ShardLedger#dependencies}): a commit record depends on the prepared parts in the participants, and a
+ * participant's applied writes depend on the commit record. A snapshot is a <i>consistent cut</i>, called <i>closed</i>
+ * in the code, if it contains every entry that its blocks depend on.
+ *
+ * <h2>Taking a snapshot</h2>
+ *
+ * <ol>
+ *   <li>{@link #cut} reads each shard's height, linearizably.
+ *   <li>It reads the heights again, with the dependencies of the blocks that were added since the first round.
+ *   <li>{@link #largestClosedCut} drops each block with a missing dependency, and the later blocks of its shard, until
+ *       there is none. The actual state between the two rounds was consistent, so dropping never goes below it.
+ * </ol>
+ *
+ * <p>This takes no locks and needs no retries. For a past time, {@link #cutAt} runs the same two rounds at two block
+ * timestamps. For a few keys, {@link #cutOf(TableName, List)} queries only their shards.
+ *
+ * <h2>Transactions that are resolved after the snapshot</h2>
+ *
+ * <p>A participant applies its writes after the commit. A consistent cut can thus contain a commit record while a part
+ * of that transaction is still only prepared. The code calls such a transaction, and the keys of that part,
+ * <i>late</i>. For each prepared part that writes a requested key, {@code LocalShardReader} looks up the outcome at the
+ * transaction's home shard, and resolves the part if there is one. If the commit record lies within the snapshot, it
+ * reads the part's keys from the state just after the part's writes, and all other keys from the snapshot's own height.
+ *
+ * <h2>Invariants</h2>
+ *
+ * <ul>
+ *   <li>A snapshot contains each transaction completely or not at all ({@link #largestClosedCut},
+ *       {@code LocalShardReader#lateParts}; tested by {@code MistakesTest}).
+ *   <li>The result of {@link #cut} contains every write that was acknowledged before the call, because each round first
+ *       catches up with the shard's leader ({@code LocalShardReader#head}).
+ *   <li>Reading a late key from a later state exposes no other write, because the part kept the key locked until then
+ *       ({@code PartRules#checkUnlocked}).
+ *   <li>The set of transactions in a snapshot never changes. The lookup at the home is linearizable
+ *       ({@code LocalParticipant#outcome}), so a transaction without an outcome can commit only above the snapshot.
+ *       {@code ProtocolTest} and {@code ListingsTest} check this.
+ * </ul>
+ *
+ * <p>Of two independent writes during the two rounds, a snapshot may contain only the later. Read-only transactions are
+ * therefore serializable, but not strictly serializable. See docs/internals/decisions/cluster.md for the rejected
+ * alternatives.
+ *
+ * <h2>Crashes</h2>
+ *
+ * <p>A snapshot is only a list of heights, and pins nothing. A crash while taking or reading one leaves nothing to
+ * clean up, and any member can read the same snapshot later. If a queried replica fails, {@link ShardRouter#read}
+ * retries on another. The read fails if a shard that it needs stays unavailable, which includes the home of a prepared
+ * part. Resolving a part is idempotent, so an interrupted resolution is simply repeated. Only {@link #readLocked} takes
+ * locks. If its member crashes, {@code InDoubtResolver} releases them.
+ *
+ * <p>Threading: thread-safe. Calls block, and query the shards in parallel on the router's worker threads.
  */
 public final class CrossShardReads {
-    /** A cut at a time is closed if the clocks of the leaders differed by less than this. */
+    /**
+     * The assumed bound on clock skew between the shards' leaders. A snapshot at a past time is guaranteed to be
+     * consistent only if their clocks differed by less.
+     */
     private static final long SKEW_MICROS = MomentProof.SLACK_MICROS;
 
     /**
-     * The first step of {@link #beforeLate}. An idle shard ends its part of a transaction about this long after the
-     * commit.
+     * How far {@link #beforeLate} first steps back in time. An idle participant resolves its part about this long after
+     * the commit.
      */
     private static final long STEP_BACK_MICROS = 50_000;
 
-    /** After so many rounds with different results, a read of several keys locks them. */
+    /** The number of rounds without agreement after which a multi-key read falls back to locking the keys. */
     private static final int ROUNDS = 4;
 
     private static final int LOCKED_ATTEMPTS = 3;
@@ -69,18 +123,18 @@ public final class CrossShardReads {
     private final TwoPhaseCoordinator coordinator;
 
     /**
-     * A present key.
+     * The entry of a key that exists, with the block that contains the entry.
      *
-     * @param row its newest entry
+     * @param row the key's newest entry
      * @param block the block of that entry
      */
     public record LocatedRow(ShardRow row, BlockInfo block) {}
 
     /**
-     * A table.
+     * A table's properties and size.
      *
-     * @param info its properties
-     * @param size its current size; 0 unless it was asked for
+     * @param info the table's properties
+     * @param size the table's current size, or 0 if sizes were not requested
      */
     public record Table(TableInfo info, TableSize size) {}
 
@@ -90,21 +144,19 @@ public final class CrossShardReads {
     }
 
     /**
-     * A closed cut: it has each transaction whole or not at all, and every write that was acknowledged before this
-     * call.
-     *
-     * <p>All shards are asked twice. The true state between the two rounds is closed, so blocks of the first round need
-     * nothing that the second one lacks. Later blocks are dropped while they do, which ends at that state at the
-     * latest.
+     * Takes a consistent cross-shard snapshot. It contains each transaction completely or not at all, and every write
+     * that was acknowledged before this call. The class comment describes the two rounds.
      */
     public Cut cut() throws IOException {
         return closed(ShardReader.NOW, ShardReader.NOW);
     }
 
     /**
-     * The closed cut of the blocks that are not later than a time, in microseconds since the Unix epoch.
+     * Returns the largest consistent cross-shard snapshot whose blocks have timestamps up to and including a given
+     * time.
      *
-     * @throws IllegalArgumentException if the time has not come yet
+     * @param micros the time, in microseconds since the Unix epoch
+     * @throws IllegalArgumentException if the time is in the future
      */
     public Cut cutAt(long micros) throws IOException {
         if (micros > coordinator.now()) {
@@ -113,31 +165,39 @@ public final class CrossShardReads {
         return closed(Math.max(0, micros - SKEW_MICROS), Math.max(0, micros));
     }
 
+    /**
+     * Runs the two rounds of taking a snapshot. Each argument is the time at which a round reads the shards' heights,
+     * in microseconds since the Unix epoch, or {@link ShardReader#NOW}.
+     */
     private Cut closed(long earlier, long later) throws IOException {
         List<ShardReader.Head> first =
-                router.each(router.all(), shard -> router.read(shard, source -> source.head(earlier, Long.MAX_VALUE)));
+                router.each(router.all(), shard -> router.read(shard, reader -> reader.head(earlier, Long.MAX_VALUE)));
         List<ShardReader.Head> heads = router.each(
                 router.all(),
                 shard -> router.read(
-                        shard, source -> source.head(later, first.get(shard).entries())));
+                        shard, reader -> reader.head(later, first.get(shard).entries())));
         return largestClosedCut(heads, router.layout());
     }
 
-    /** Drops blocks from the ends of the shards until no remaining block depends on an entry that is missing. */
+    /**
+     * Returns the largest consistent snapshot within the given heads. It drops blocks from the ends of the shards until
+     * no remaining block depends on an entry outside the snapshot.
+     */
     static Cut largestClosedCut(List<ShardReader.Head> ends, ShardLayout layout) {
         List<ShardReader.Head> heads = new ArrayList<>(ends);
         for (boolean dropped = true; dropped; ) {
             dropped = false;
             for (int shard = 0; shard < heads.size(); shard++) {
-                for (ShardLedger.Dependency need : heads.get(shard).needs()) {
-                    if (need.height() <= heads.get(shard).height()
-                            && need.sequence()
-                                    >= heads.get(layout.shardOf(need.ledger())).entries()) {
+                for (ShardLedger.Dependency dependency : heads.get(shard).needs()) {
+                    if (dependency.height() <= heads.get(shard).height()
+                            && dependency.sequence()
+                                    >= heads.get(layout.shardOf(dependency.ledger()))
+                                            .entries()) {
                         heads.set(
                                 shard,
                                 new ShardReader.Head(
-                                        need.height() - 1,
-                                        need.firstSequence(),
+                                        dependency.height() - 1,
+                                        dependency.firstSequence(),
                                         heads.get(shard).needs()));
                         dropped = true;
                     }
@@ -147,17 +207,20 @@ public final class CrossShardReads {
         return new Cut(heads.stream().map(ShardReader.Head::height).toList());
     }
 
-    /** The ids of the transactions that are committed in a cut, and write to a table after it. */
+    /**
+     * Returns the ids of the late transactions of a snapshot: their commit record is in the snapshot, but some of their
+     * writes to the table were applied only after it.
+     */
     public List<String> late(TableName table, Cut cut) throws IOException {
-        return router.each(router.all(), shard -> router.read(shard, source -> source.late(table, cut))).stream()
+        return router.each(router.all(), shard -> router.read(shard, reader -> reader.late(table, cut))).stream()
                 .flatMap(List::stream)
                 .distinct()
                 .toList();
     }
 
     /**
-     * A cut within the given one that precedes the commits of all its {@link #late} transactions. Without any, the cut
-     * itself.
+     * Returns a snapshot, no later than {@code cut} in any shard, that precedes the commits of all the
+     * {@linkplain #late late transactions} of {@code cut}. Returns {@code cut} itself if it has none.
      */
     Cut beforeLate(TableName table, Cut cut) throws IOException {
         Set<String> late = Set.copyOf(late(table, cut));
@@ -165,7 +228,7 @@ public final class CrossShardReads {
             return cut;
         }
         long time = Math.min(time(cut), coordinator.now());
-        // This ends at the first blocks at the latest.
+        // Step back exponentially. The loop ends, at the latest, on reaching the shards' first blocks.
         for (long back = STEP_BACK_MICROS; ; back *= 2) {
             Cut then = cutAt(time - back);
             Cut earlier = new Cut(IntStream.range(0, cut.heights().size())
@@ -178,9 +241,10 @@ public final class CrossShardReads {
     }
 
     /**
-     * A cut at which some keys are as they all were at one instant during this call. It is not valid for other keys.
+     * Returns a snapshot that shows the given keys as they all were at one instant during this call. The snapshot is
+     * not valid for other keys.
      *
-     * @throws LockedException if the keys keep changing
+     * @throws LockedException if the keys keep changing, even after falling back to locks
      */
     public Cut cutOf(TableName table, List<byte[]> keys) throws IOException {
         ShardLayout layout = router.layout();
@@ -196,14 +260,18 @@ public final class CrossShardReads {
         return cut;
     }
 
-    /** Reads until two rounds in a row find the same entries; one shard needs one round. Null if they never do. */
+    /**
+     * Reads the keys' newest sequence numbers until two consecutive rounds agree (a double collect), and returns the
+     * heights of the earlier round. One round suffices for a single shard. Returns null if no two of {@link #ROUNDS}
+     * rounds agree.
+     */
     private @Nullable Cut readTwice(TableName table, Map<Integer, List<byte[]>> keys) throws IOException {
         List<Integer> shards = List.copyOf(keys.keySet());
         List<ShardReader.Stamp> before = null;
         for (int round = 0; round < ROUNDS; round++) {
             List<ShardReader.Stamp> now = router.each(
                     shards,
-                    shard -> router.read(shard, source -> source.stamp(table, keys.getOrDefault(shard, List.of()))));
+                    shard -> router.read(shard, reader -> reader.stamp(table, keys.getOrDefault(shard, List.of()))));
             before = shards.size() == 1 ? now : before;
             if (before != null && areSame(before, now)) {
                 List<Long> heights =
@@ -226,8 +294,11 @@ public final class CrossShardReads {
     }
 
     /**
-     * Holds the keys with parts that only read. They may be aborted at any time, so two rounds must still agree. Each
-     * part is a transaction of its own that is older than all others: it waits for them, and they give way to it.
+     * Locks the keys by preparing a read-only part in each of their shards, and then calls {@link #readTwice}. That is
+     * still necessary, because a part can be aborted by timeout at any time. Returns null if this attempt fails.
+     *
+     * <p>Each part is a separate transaction with start time 0. Under wait-die it therefore waits for ordinary
+     * transactions, and they abort when they meet it.
      */
     private @Nullable Cut readLocked(TableName table, Map<Integer, List<byte[]>> keys) throws IOException {
         List<Integer> shards = List.copyOf(keys.keySet());
@@ -235,11 +306,12 @@ public final class CrossShardReads {
         String id = coordinator.newId();
         try {
             router.each(shards, shard -> {
-                List<Condition> held = keys.getOrDefault(shard, List.of()).stream()
+                List<Condition> readLocks = keys.getOrDefault(shard, List.of()).stream()
                         .map(key -> anyState(table, key))
                         .toList();
                 Operation.Prepare step = new Operation.Prepare(id + "/" + shard, layout.ledger(shard == 0 ? 1 : 0), 0);
-                return router.step(shard, each -> each.prepare(new ShardReadWriteSet("", List.of(), held, null), step));
+                return router.step(
+                        shard, each -> each.prepare(new ShardReadWriteSet("", List.of(), readLocks, null), step));
             });
             return readTwice(table, keys);
         } catch (ConflictException expired) {
@@ -252,65 +324,71 @@ public final class CrossShardReads {
         }
     }
 
+    /** Returns a condition that accepts any version of a key. It serves only to make a prepared part lock the key. */
     private Condition anyState(TableName table, byte[] key) {
         return new Condition.RangeUnchanged(
                 table, KeyRange.between(key, Arrays.copyOf(key, key.length + 1)), Long.MAX_VALUE, coordinator.now());
     }
 
     /**
-     * A key of a client's table, or null if it is absent.
+     * Looks up a key of a user table, and returns null if the key is absent.
      *
-     * @param cut null: the newest state
-     * @throws IllegalArgumentException if a ledger is shorter than the cut. That holds for all reads at a cut
+     * @param cut the snapshot to read, or null for the latest state
+     * @throws IllegalArgumentException if a height of the snapshot is beyond the end of its ledger. This applies to all
+     *     reads at a snapshot
      */
     public @Nullable LocatedRow find(TableName table, byte[] key, @Nullable Cut cut) throws IOException {
-        return router.read(router.layout().shardOf(table, key), source -> source.find(table, key, cut))
+        return router.read(router.layout().shardOf(table, key), reader -> reader.find(table, key, cut))
                 .orElse(null);
     }
 
-    /** The entry of a row, with its value. Not for a row of a listing without values. */
+    /**
+     * Converts a row to a revision, fetching the value from its shard if it was too large to be sent with the row. The
+     * row must not come from a keys-only scan.
+     */
     public Revision revision(TableName table, ShardRow row) throws IOException {
         ShardRow whole = row.leftOut() == 0
                 ? row
                 : router.read(
                         router.layout().shardOf(table, row.key()),
-                        source -> source.fetch(table, row.key(), row.sequence()));
+                        reader -> reader.fetch(table, row.key(), row.sequence()));
         return whole.revision(table);
     }
 
-    /** The id of the ledger of a key, in hex. */
+    /** Returns the id of the ledger that stores a key, in hex. */
     String ledgerOf(TableName table, byte[] key) throws IOException {
         ShardLayout layout = router.layout();
         return layout.ledger(layout.shardOf(table, key)).toString();
     }
 
     ShardReader.Origin origin(TableName table, byte[] key, long sequence) throws IOException {
-        return router.read(router.layout().shardOf(table, key), source -> source.origin(sequence));
+        return router.read(router.layout().shardOf(table, key), reader -> reader.origin(sequence));
     }
 
     long entriesOfShard(TableName table, byte[] key, Cut cut) throws IOException {
-        return router.read(router.layout().shardOf(table, key), source -> source.entries(cut));
+        return router.read(router.layout().shardOf(table, key), reader -> reader.entries(cut));
     }
 
     ShardReader.History history(ShardReader.HistoryRange span, Cut cut) throws IOException {
-        return router.read(router.layout().shardOf(span.table(), span.key()), source -> {
+        return router.read(router.layout().shardOf(span.table(), span.key()), reader -> {
             try {
-                return source.revisions(span, cut);
+                return reader.revisions(span, cut);
             } catch (NotServedException e) {
-                // The member may be of a release that sends all values along.
-                return source.history(span, cut);
+                // Fall back to the call of older releases, which includes even large values in the response.
+                return reader.history(span, cut);
             }
         });
     }
 
     byte @Nullable [] keyAt(TableName table, int shard, long sequence) throws IOException {
-        return router.read(shard, source -> source.keyAt(table, sequence)).orElse(null);
+        return router.read(shard, reader -> reader.keyAt(table, sequence)).orElse(null);
     }
 
     /**
-     * As {@link #find} at a cut, but hides only what had expired at a time in the past.
+     * Looks up a key in a snapshot, evaluating expiry at a past time instead of now. Returns null if the key is absent
+     * or had expired by then.
      *
-     * @param micros in microseconds since the Unix epoch
+     * @param micros that time, in microseconds since the Unix epoch
      */
     @Nullable
     LocatedRow findAsOf(TableName table, byte[] key, Cut cut, long micros) throws IOException {
@@ -320,7 +398,7 @@ public final class CrossShardReads {
         }
         ShardScanSpec one =
                 new ShardScanSpec(table, KeyRange.between(key, Arrays.copyOf(key, key.length + 1)), false, false, true);
-        List<ShardRow> rows = router.read(router.layout().shardOf(table, key), source -> source.list(one, 1, cut))
+        List<ShardRow> rows = router.read(router.layout().shardOf(table, key), reader -> reader.list(one, 1, cut))
                 .rows();
         return rows.isEmpty() || revision(table, rows.get(0)).expiresAt() <= micros
                 ? null
@@ -329,9 +407,10 @@ public final class CrossShardReads {
     }
 
     /**
-     * Lists the keys of a client's table.
+     * Scans a user table in a snapshot, merging the rows of all shards.
      *
-     * @param expected about how many will be read
+     * @param expected an estimate of how many rows the caller will read
+     * @param memory is called with the additional bytes that buffered pages need, and may throw to end the scan
      */
     public MergedRows list(ShardScanSpec spec, int expected, Cut cut, IntConsumer memory) throws IOException {
         return new MergedRows(router, spec, expected, cut, memory);
@@ -341,19 +420,26 @@ public final class CrossShardReads {
         return cut != null && cut.isOfFirstShard() ? List.of(0) : router.all();
     }
 
-    /** The number of entries in all ledgers up to a cut. */
+    /** Returns the total number of entries that all ledgers have in a snapshot. */
     public long entries(Cut cut) throws IOException {
-        return router.each(shardsOf(cut), shard -> router.read(shard, source -> source.entries(cut))).stream()
+        return router.each(shardsOf(cut), shard -> router.read(shard, reader -> reader.entries(cut))).stream()
                 .mapToLong(Long::longValue)
                 .sum();
     }
 
-    /** As {@link Snapshot#search(Query, Runnable)}. The limit of entries to read holds for each shard. */
-    public CrossShardSearch.Page search(Query query, Cut cut, Runnable goingOn) throws IOException {
-        return CrossShardSearch.run(router, query, cut, null, goingOn);
+    /**
+     * Runs a query on all shards in a snapshot, and merges the results. The query's limit on examined entries applies
+     * to each shard separately.
+     *
+     * @param checkCancelled called regularly while a local replica is searched; an exception from it ends the search
+     */
+    public CrossShardSearch.Page search(Query query, Cut cut, Runnable checkCancelled) throws IOException {
+        return CrossShardSearch.run(router, query, cut, null, checkCancelled);
     }
 
-    /** As {@link #search}, but hides only what had expired at a time in the past. */
+    /**
+     * Runs a query on all shards in a snapshot, evaluating expiry at a past time, in microseconds since the Unix epoch.
+     */
     CrossShardSearch.Page searchAsOf(Query query, Cut cut, long micros) throws IOException {
         return CrossShardSearch.run(router, query, cut, micros, () -> {});
     }
@@ -367,63 +453,69 @@ public final class CrossShardReads {
         return router.each(
                 router.all(),
                 shard -> router.read(
-                        shard, source -> activity(source, from, to, query, remaining.get(shard), warnings)));
+                        shard, reader -> activity(reader, from, to, query, remaining.get(shard), warnings)));
     }
 
     static ActivityReader.Part activity(
-            ShardReader source, Cut from, Cut to, ActivityQuery query, long remaining, Consumer<String> warnings)
+            ShardReader reader, Cut from, Cut to, ActivityQuery query, long remaining, Consumer<String> warnings)
             throws IOException {
         if (query.authors().isEmpty() && query.reference().isEmpty()) {
-            return activity(source, from, to, query, remaining);
+            return activity(reader, from, to, query, remaining);
         }
         try {
-            ShardReader.ActivityWithWarnings answer = source.activityWithWarnings(from, to, query, remaining);
-            answer.warnings().forEach(warnings);
-            return answer.part();
+            ShardReader.ActivityWithWarnings response = reader.activityWithWarnings(from, to, query, remaining);
+            response.warnings().forEach(warnings);
+            return response.part();
         } catch (NotServedException e) {
-            // A member of an older release does not warn, but it can list the entries of several users.
+            // Older releases produce no warnings. Derive them here from the entries attributed to several users.
             ActivityQuery several = query.by(JointAuthors.SEVERAL_USERS).withoutValues();
-            activity(source, from, to, several, remaining)
+            activity(reader, from, to, several, remaining)
                     .page()
                     .rows()
                     .forEach(row -> CrossShardDiff.warnOf(row.change(), query, warnings));
-            return activity(source, from, to, query, remaining);
+            return activity(reader, from, to, query, remaining);
         }
     }
 
-    /** Uses the call that all members know, unless that would lose a filter. */
-    static ActivityReader.Part activity(ShardReader source, Cut from, Cut to, ActivityQuery query, long remaining)
+    /**
+     * Reads one shard's page of the audit trail. Uses the call that all releases support, unless that call would drop
+     * one of the query's filters.
+     */
+    static ActivityReader.Part activity(ShardReader reader, Cut from, Cut to, ActivityQuery query, long remaining)
             throws IOException {
         ShardReader.BasicActivityQuery basic = ShardReader.BasicActivityQuery.of(query);
         return basic.query().equals(query)
-                ? source.activity(from, to, basic, remaining)
-                : CrossShardDiff.withNewFilter(() -> source.filteredActivity(from, to, query, remaining));
+                ? reader.activity(from, to, basic, remaining)
+                : CrossShardDiff.withNewFilter(() -> reader.filteredActivity(from, to, query, remaining));
     }
 
-    /** The time of the newest block of a cut. */
+    /** Returns the latest block timestamp in a snapshot, in microseconds since the Unix epoch. */
     long time(Cut cut) throws IOException {
-        return Collections.max(router.each(router.all(), shard -> router.read(shard, source -> source.time(cut))));
+        return Collections.max(router.each(router.all(), shard -> router.read(shard, reader -> reader.time(cut))));
     }
 
-    /** The time of a block of one shard. */
+    /** Returns the timestamp of a shard's block, in microseconds since the Unix epoch. */
     long time(int shard, long height) throws IOException {
         Cut cut = new Cut(Collections.nCopies(router.layout().count(), height));
-        return router.read(shard, source -> source.time(cut));
+        return router.read(shard, reader -> reader.time(cut));
     }
 
-    /** The breaks of each shard. */
+    /** Returns the recording gaps (breaks) of every shard. */
     public BreakList breaks() throws IOException {
         return new BreakList(router.each(router.all(), this::breaksOf));
     }
 
-    /** A member of 0.4.0 knows none. */
+    /**
+     * Returns the recording gaps of one shard. The list is empty if the responding member runs release 0.4.0, which
+     * records none.
+     */
     List<Break> breaksOf(int shard) throws IOException {
-        return router.read(shard, source -> {
+        return router.read(shard, reader -> {
             try {
-                return BreaksFile.decode(source.breaks());
+                return BreaksFile.decode(reader.breaks());
             } catch (NotServedException e) {
                 if (!ReleasedTexts.saysUnknownCall(e, "Source.breaks")) {
-                    throw e; // The next replica is asked.
+                    throw e; // The router then tries another replica.
                 }
                 return List.<Break>of();
             }
@@ -434,7 +526,7 @@ public final class CrossShardReads {
         return coordinator.now();
     }
 
-    /** The cut of a moment. */
+    /** Returns the snapshot that a read point names, or takes one if it names a time or the present. */
     Cut cutOf(ReadPoint at) throws IOException {
         Cut cut = at.cut();
         Long micros = at.micros();
@@ -455,14 +547,15 @@ public final class CrossShardReads {
     }
 
     /**
-     * The tables of all shards, sorted by name. Shard 0 decides all changes of tables, so its properties count.
+     * Lists the tables of all shards, sorted by name, with their sizes summed. Where shards disagree on a table's
+     * properties, shard 0's are used, because it commits all schema changes.
      *
-     * @param cut null: the newest state
+     * @param cut the snapshot to read, or null for the latest state
      */
     public List<Table> tables(boolean sizes, @Nullable Cut cut) throws IOException {
         Map<TableName, Table> all = new TreeMap<>();
         for (List<Table> tables :
-                router.each(shardsOf(cut), shard -> router.read(shard, source -> source.tables(sizes, cut)))) {
+                router.each(shardsOf(cut), shard -> router.read(shard, reader -> reader.tables(sizes, cut)))) {
             for (Table table : tables) {
                 all.merge(
                         table.info.name(),
@@ -479,7 +572,7 @@ public final class CrossShardReads {
 
     DueCount countDue(TableName table, Duration period) throws IOException {
         List<DueCount> counts = router.each(
-                router.all(), shard -> router.read(shard, source -> source.countDue(table, period.toSeconds())));
+                router.all(), shard -> router.read(shard, reader -> reader.countDue(table, period.toSeconds())));
         return new DueCount(
                 counts.stream().mapToLong(DueCount::values).sum(),
                 counts.stream().allMatch(DueCount::complete));

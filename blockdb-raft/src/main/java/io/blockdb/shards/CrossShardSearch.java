@@ -20,26 +20,27 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Merges the searches of all shards. With an order or groups, positions of all shards compare with each other.
- * Otherwise a search goes from shard to shard, and a position begins with the number of its shard.
+ * Runs a query on all shards and merges the results. If the query is sorted or grouped, continuation positions are
+ * comparable across shards. Otherwise the results are ordered by shard, and the first byte of a position is the shard
+ * number.
  */
 public final class CrossShardSearch {
     /**
-     * An entry that was found.
+     * An entry that matches a query.
      *
      * @param row the entry
-     * @param position where the same search continues behind it
+     * @param position the continuation position from which the same query resumes after this entry
      */
     public record Hit(ShardRow row, byte[] position) {}
 
     /**
-     * A page of a search in one shard.
+     * One shard's page of query results.
      *
-     * @param hits the entries, in order
-     * @param next where the search continues, or null if it is complete
-     * @param count the number of all entries, if the search only counts
+     * @param hits the matching entries, in order
+     * @param next the continuation position, or null if there are no more results
+     * @param count the total number of matches, if the query only counts
      * @param examined how many entries were read
-     * @param index the name of the index that was used, or null
+     * @param index the name of the secondary index that was used, or null if none was
      */
     record Result(
             List<Hit> hits,
@@ -48,7 +49,7 @@ public final class CrossShardSearch {
             long examined,
             @Nullable String index) {}
 
-    /** A result with its gaps and groups. */
+    /** One shard's response to a query: the matching entries, the fields that could not be read, and any groups. */
     record Answer(Result result, List<Hits.Gap> gaps, List<Group> groups) {
         static Answer of(List<Hit> hits, byte @Nullable [] next, Hits rest) {
             return new Answer(
@@ -57,7 +58,10 @@ public final class CrossShardSearch {
                     rest.groups().stream().map(Group::of).toList());
         }
 
-        /** Everything but the entries. */
+        /**
+         * Returns this response as a {@link Hits} without the matching entries: only the counts, unreadable fields and
+         * groups.
+         */
         Hits rest(Query query, List<CurrencyValues> currencies) {
             Map<Integer, Map<String, List<String>>> ofGroups = currencies.stream()
                     .collect(Collectors.groupingBy(
@@ -76,7 +80,7 @@ public final class CrossShardSearch {
         }
     }
 
-    /** An answer with the currencies of its groups. */
+    /** One shard's response to a grouped query, with the currencies that occur in each group's sums. */
     record Sums(Answer answer, List<CurrencyValues> currencies) {
         static Sums of(Hits all) {
             List<CurrencyValues> currencies = new ArrayList<>();
@@ -89,10 +93,14 @@ public final class CrossShardSearch {
         }
     }
 
-    /** @param group its place in the answer */
+    /**
+     * The values that a currency field has in one group.
+     *
+     * @param group the group's index in {@link Answer#groups}
+     */
     record CurrencyValues(int group, String field, List<String> values) {}
 
-    /** A {@link Hits.Group} between members. */
+    /** The wire form of a {@link Hits.Group}. */
     record Group(long count, List<Cell> values, byte[] position) {
         static Group of(Hits.Group group) {
             List<Cell> cells = new ArrayList<>();
@@ -109,7 +117,9 @@ public final class CrossShardSearch {
         }
     }
 
-    /** A value of a group. At most one component is not null. */
+    /**
+     * The wire form of one column value of a group: a number, a string or a boolean. At most one component is non-null.
+     */
     record Cell(
             @Nullable String number,
             @Nullable String text,
@@ -128,26 +138,30 @@ public final class CrossShardSearch {
     }
 
     /**
-     * A page of a search in all shards.
+     * A page of query results, merged from all shards.
      *
-     * @param hits the entries, in order
-     * @param next where the search continues, or null if it is complete
-     * @param rest everything but the entries
+     * @param hits the matching entries, in order
+     * @param next the continuation position, or null if there are no more results
+     * @param rest the merged counts, unreadable fields and groups, without entries
      */
     public record Page(List<Hit> hits, byte @Nullable [] next, Hits rest) {}
 
     private CrossShardSearch() {}
 
     /**
-     * @param time decides what has expired; null means the present
-     * @param goingOn cannot reach the search of another member
+     * Runs a query on all shards in a snapshot, and returns one merged page.
+     *
+     * @param time the time at which expiry is evaluated, in microseconds since the Unix epoch, or null for now
+     * @param checkCancelled called regularly while a local replica is searched. It cannot cancel a search on another
+     *     member
      */
-    static Page run(ShardRouter router, Query query, Cut cut, @Nullable Long time, Runnable goingOn)
+    static Page run(ShardRouter router, Query query, Cut cut, @Nullable Long time, Runnable checkCancelled)
             throws IOException {
         byte[] after = query.after();
         if (query.isGrouped()) {
             Hits all = query.merged(router.each(
-                    router.all(), shard -> router.read(shard, source -> groups(source, query, cut, time, goingOn))));
+                    router.all(),
+                    shard -> router.read(shard, reader -> groups(reader, query, cut, time, checkCancelled))));
             return new Page(List.of(), all.next(), all);
         }
         boolean ordered = !query.order().isBlank();
@@ -162,9 +176,9 @@ public final class CrossShardSearch {
                             : shard == first ? Arrays.copyOfRange(after, 1, after.length) : null;
                     Answer answer = router.read(
                             shard,
-                            source -> time == null
-                                    ? ask(source, query, start, cut, goingOn)
-                                    : source.inquireAsOf(
+                            reader -> time == null
+                                    ? ask(reader, query, start, cut, checkCancelled)
+                                    : reader.inquireAsOf(
                                             ShardReader.ExtendedQuery.of(query), start, new DatedCut(cut, time)));
                     return ordered ? answer : inShard(shard, answer);
                 });
@@ -173,36 +187,36 @@ public final class CrossShardSearch {
         return merge(answers.stream().map(Answer::result).toList(), query.limit(), rest);
     }
 
-    static Hits groups(ShardReader source, Query query, Cut cut, @Nullable Long time, Runnable goingOn)
+    static Hits groups(ShardReader reader, Query query, Cut cut, @Nullable Long time, Runnable checkCancelled)
             throws IOException {
-        if (source instanceof LocalShardReader here) {
-            return here.groups(query, cut, time, goingOn);
+        if (reader instanceof LocalShardReader local) {
+            return local.groups(query, cut, time, checkCancelled);
         }
         ShardReader.ExtendedQuery inquiry = ShardReader.ExtendedQuery.of(query);
         try {
-            Sums sums = source.sum(inquiry, query.after(), cut, time);
+            Sums sums = reader.sum(inquiry, query.after(), cut, time);
             return sums.answer.rest(query, sums.currencies);
         } catch (NotServedException e) {
             if (time != null) {
                 throw e;
             }
-            // The member may be of a release that knows neither currencies nor such a time.
-            return source.inquire(inquiry, query.after(), cut).rest(query, List.of());
+            // Fall back to the call of older releases, which supports neither currencies nor a past expiry time.
+            return reader.inquire(inquiry, query.after(), cut).rest(query, List.of());
         }
     }
 
-    static Answer ask(ShardReader source, Query query, byte @Nullable [] after, Cut cut, Runnable goingOn)
+    static Answer ask(ShardReader reader, Query query, byte @Nullable [] after, Cut cut, Runnable checkCancelled)
             throws IOException {
-        if (source instanceof LocalShardReader here) {
-            return here.inquire(query, after, cut, goingOn);
+        if (reader instanceof LocalShardReader local) {
+            return local.inquire(query, after, cut, checkCancelled);
         }
         ShardReader.ExtendedQuery inquiry = ShardReader.ExtendedQuery.of(query);
         try {
-            return source.inquire(inquiry, after, cut);
+            return reader.inquire(inquiry, after, cut);
         } catch (NotServedException e) {
 
-            // The member may be of a release that finds entries, but knows neither gaps nor groups.
-            return new Answer(source.search(inquiry.question(), after, cut), List.of(), List.of());
+            // Fall back to the call of older releases, which returns neither unreadable fields nor groups.
+            return new Answer(reader.search(inquiry.question(), after, cut), List.of(), List.of());
         }
     }
 
@@ -216,6 +230,7 @@ public final class CrossShardSearch {
                 new Result(hits, next, result.count, result.examined, result.index), answer.gaps, answer.groups);
     }
 
+    /** Returns a continuation position prefixed with one byte, such as a shard number. */
     static byte[] marked(int mark, byte[] position) {
         return ByteBuffer.allocate(1 + position.length)
                 .put((byte) mark)
@@ -223,7 +238,10 @@ public final class CrossShardSearch {
                 .array();
     }
 
-    /** The page ends where the first shard has stopped, because that shard may have entries directly behind it. */
+    /**
+     * Merges the shards' pages by position. The merged page ends at the lowest position at which any shard stopped,
+     * because that shard may have more matches directly after it.
+     */
     private static Page merge(List<Result> results, int limit, Hits rest) {
         byte[] end = results.stream()
                 .map(Result::next)

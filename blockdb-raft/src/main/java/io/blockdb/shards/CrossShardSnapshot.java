@@ -38,11 +38,11 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All shards at a cut.
+ * The {@link StoreSnapshot} of a sharded database: reads all shards at the heights of one {@link Cut}.
  *
- * @param first shard 0, which knows the names of the authors
- * @param at what was asked for
- * @param taken when it was asked for
+ * @param first this member's replica of shard 0, which stores the principals and so resolves author names
+ * @param at the read point that the caller requested
+ * @param taken when the snapshot was taken, in microseconds since the Unix epoch
  */
 record CrossShardSnapshot(CrossShardReads reads, Replica first, Cut cut, ReadPoint at, long taken)
         implements StoreSnapshot, ActivityReader.Ledgers {
@@ -51,13 +51,19 @@ record CrossShardSnapshot(CrossShardReads reads, Replica first, Cut cut, ReadPoi
         return new CrossShardSnapshot(reads, first, cut, at, reads.now());
     }
 
-    /** The time that the cut stands for. */
+    /**
+     * Returns the time that this snapshot represents, in microseconds since the Unix epoch: the requested time, the
+     * time of taking it if the present was requested, or else its latest block timestamp.
+     */
     private long time() throws IOException {
         Long micros = at.micros();
         return micros != null ? Math.max(0, micros) : at.isPresent() ? taken : existing(() -> reads.time(cut));
     }
 
-    /** Makes a read at a cut that a client has chosen. */
+    /**
+     * Runs a read at a point in time that a client chose, and throws {@link NoSuchMomentException} if that point does
+     * not exist.
+     */
     static <T> T existing(Task<T> read) throws IOException {
         try {
             return read.run();
@@ -67,9 +73,9 @@ record CrossShardSnapshot(CrossShardReads reads, Replica first, Cut cut, ReadPoi
     }
 
     /**
-     * A revision with as much as was asked for.
+     * Converts a revision to an entry, fetching its block and author from its shard if {@code detail} requires them.
      *
-     * @param block its block, if that is known already
+     * @param block the revision's block, or null if it is not known yet
      */
     static Entry entry(
             CrossShardReads reads, Replica first, Revision revision, @Nullable BlockInfo block, EntryDetail detail)
@@ -95,7 +101,7 @@ record CrossShardSnapshot(CrossShardReads reads, Replica first, Cut cut, ReadPoi
         return entry(reads, first, reads.revision(table, row), block, detail);
     }
 
-    private static TableName ofClients(TableName table) {
+    private static TableName requireUserTable(TableName table) {
         if (table.isSystem()) {
             throw new IllegalArgumentException("each ledger has a table '" + table + "' of its own: name a ledger");
         }
@@ -114,7 +120,7 @@ record CrossShardSnapshot(CrossShardReads reads, Replica first, Cut cut, ReadPoi
 
     @Override
     public @Nullable Entry get(TableName table, byte[] key, EntryDetail detail) throws IOException {
-        TableName checked = ofClients(table);
+        TableName checked = requireUserTable(table);
         CrossShardReads.LocatedRow found = existing(() -> Optional.ofNullable(
                         at.sinceExpired() ? reads.findAsOf(checked, key, cut, time()) : reads.find(checked, key, cut)))
                 .orElse(null);
@@ -124,31 +130,31 @@ record CrossShardSnapshot(CrossShardReads reads, Replica first, Cut cut, ReadPoi
     @Override
     public ScanCursor scan(StoreScan scan) throws IOException {
         ShardScanSpec spec = new ShardScanSpec(
-                ofClients(scan.table()),
+                requireUserTable(scan.table()),
                 scan.range(),
                 scan.reverse(),
                 scan.detail() == EntryDetail.KEY,
                 scan.expired() || at.sinceExpired());
-        long hiddenUntil = at.sinceExpired() && !scan.expired() ? time() : 0;
+        long expiryTime = at.sinceExpired() && !scan.expired() ? time() : 0;
         MergedRows rows = existing(() -> reads.list(spec, scan.expected(), cut, at.values()));
         return new ScanCursor() {
             private @Nullable ShardRow row;
 
             @Override
             public boolean next() throws IOException {
-                // A row is taken only when the next one is wanted, because that may fetch another page.
+                // Consume the current row only now, because consuming it may fetch another page.
                 do {
                     if (row != null) {
                         rows.next();
                     }
                     row = rows.peek();
-                } while (row != null && hiddenUntil > 0 && hadExpired(row));
+                } while (row != null && expiryTime > 0 && hadExpired(row));
                 return row != null;
             }
 
             private boolean hadExpired(ShardRow listed) throws IOException {
                 long expiresAt = reads.revision(scan.table(), listed).expiresAt();
-                return expiresAt != 0 && expiresAt <= hiddenUntil;
+                return expiresAt != 0 && expiresAt <= expiryTime;
             }
 
             @Override
@@ -178,10 +184,10 @@ record CrossShardSnapshot(CrossShardReads reads, Replica first, Cut cut, ReadPoi
         };
     }
 
-    /** Each shard stops at the query's limit of entries to read. */
+    /** Runs a query on all shards. The query's limit on examined entries applies to each shard separately. */
     @Override
     public SearchResultPage find(Query query, EntryDetail detail, Runnable goingOn) throws IOException {
-        TableName table = ofClients(query.table());
+        TableName table = requireUserTable(query.table());
         CrossShardSearch.Page found =
                 at.sinceExpired() ? reads.searchAsOf(query, cut, time()) : reads.search(query, cut, goingOn);
         List<SearchResultPage.Hit> hits = found.hits().stream()
@@ -196,7 +202,8 @@ record CrossShardSnapshot(CrossShardReads reads, Replica first, Cut cut, ReadPoi
 
     @Override
     public History history(TableName table, byte[] key, long from, int countMax, long bytesMax) throws IOException {
-        ShardReader.HistoryRange span = new ShardReader.HistoryRange(ofClients(table), key, from, countMax, bytesMax);
+        ShardReader.HistoryRange span =
+                new ShardReader.HistoryRange(requireUserTable(table), key, from, countMax, bytesMax);
         ShardReader.History page = existing(() -> reads.history(span, cut));
         List<Entry> revisions = new ArrayList<>();
         for (ShardReader.HistoryRow past : page.revisions()) {
@@ -212,7 +219,7 @@ record CrossShardSnapshot(CrossShardReads reads, Replica first, Cut cut, ReadPoi
 
     @Override
     public DiffResult diff(@Nullable ReadPoint from, DiffQuery query, Predicate<String> named) throws IOException {
-        TableName table = ofClients(query.table());
+        TableName table = requireUserTable(query.table());
         CrossShardSnapshot earlier =
                 from == null ? null : from.isPresent() && at.isPresent() ? this : of(reads, first, from);
         DatedCut start = earlier == null ? null : new DatedCut(earlier.cut, earlier.time());
@@ -229,8 +236,9 @@ record CrossShardSnapshot(CrossShardReads reads, Replica first, Cut cut, ReadPoi
                 query,
                 first,
                 named,
-                (asked, warnings) -> LargeValues.load(reads.diff(start, end, asked, warnings), asked, values),
-                asked -> reads.diff(null, end, asked, warning -> {}));
+                (pageQuery, warnings) ->
+                        LargeValues.load(reads.diff(start, end, pageQuery, warnings), pageQuery, values),
+                pageQuery -> reads.diff(null, end, pageQuery, warning -> {}));
     }
 
     @Override
@@ -274,7 +282,10 @@ record CrossShardSnapshot(CrossShardReads reads, Replica first, Cut cut, ReadPoi
         return firstShard().holds();
     }
 
-    /** Shard 0 decides every change of a rule or a hold, and each member has it. */
+    /**
+     * Returns the local replica of shard 0 at this snapshot's height, catching up first if necessary. That suffices for
+     * constraints, retention rules and legal holds, because shard 0 commits all changes to them.
+     */
     private Snapshot firstShard() throws IOException {
         if (first.database().snapshot().height() < cut.height(0)) {
             Task.await(first.awaitCurrent(Consistency.LINEARIZABLE, 0));

@@ -32,19 +32,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What one member knows about whether all shards have the same definitions, and what it refuses until they do.
+ * Tracks, on one member, whether all shards have the same definitions (tables, indexes, constraints, retention rules
+ * and legal holds). It repairs differences where that is safe, and rejects the affected writes and erasures until the
+ * shards agree.
  *
- * <p>Definitions differ only after a shard has lost blocks, and a cluster takes such a shard only while it is formed.
- * So a member compares each shard once after its start. From then on it reads only the definitions that differed.
- * Nothing is stored: a shard that was not compared yet takes no writes, and nothing is erased by age.
+ * <p>Definitions differ only after a shard has lost blocks, and a cluster accepts such a shard only while it is being
+ * formed. A member therefore compares each shard with shard 0 once after startup, and afterwards rereads only the
+ * definitions that differed. Nothing is persisted. Until a shard has been compared, this member sends it no writes and
+ * erases nothing by age.
  *
- * <p>Threading: any thread. Methods that throw {@link IOException} may block.
+ * <p>Threading: thread-safe. Methods that throw {@link IOException} may block.
  */
 public final class DefinitionAgreement {
     private static final Logger LOG = LoggerFactory.getLogger(DefinitionAgreement.class);
 
-    /** After these refusals, the same copy may succeed later. */
-    private static final Set<Reason> TEMPORARY_REFUSALS =
+    /** The rejection reasons after which copying the same definition may succeed later. */
+    private static final Set<Reason> TRANSIENT_REJECTIONS =
             Set.of(Reason.LOCKED, Reason.TRANSACTION_ENDED, Reason.OLDER_MEMBER);
 
     private final List<Integer> allShards;
@@ -56,20 +59,31 @@ public final class DefinitionAgreement {
     private final Lock comparing = new ReentrantLock();
     private final Lock copying = new ReentrantLock(true);
 
-    /** A shard is added after its differences, so read this set before them. */
+    /**
+     * The shards that have been compared with shard 0. A shard is added only after its {@link #differences} are
+     * recorded, so read this set first.
+     */
     private final Set<Integer> compared = ConcurrentHashMap.newKeySet();
 
     private final Map<Definition.Id, DefinitionVersions> differences = new ConcurrentSkipListMap<>();
 
-    /** The copies that a ledger has refused since any difference last changed. Each attempt leaves entries. */
-    private final Set<Definition.Id> refusedCopies = ConcurrentHashMap.newKeySet();
+    /**
+     * The definitions whose copying a ledger has rejected since any difference last changed. They are not retried,
+     * because every attempt appends entries to the ledgers.
+     */
+    private final Set<Definition.Id> rejectedCopies = ConcurrentHashMap.newKeySet();
 
-    /** For each table whose policy differs, the first mismatch that was found. */
+    /**
+     * For each table whose policy (write-once or versioned) differs between shards, the first mismatch that was found.
+     */
     private final Map<Definition.Id, DefinitionMismatch> policyMismatches = new ConcurrentSkipListMap<>();
 
     /**
-     * @param firstShard this member's replica of shard 0. It may lag, but must have served since the start
-     * @param available whether a shard had a majority a moment ago
+     * Creates a tracker that has compared no shard yet.
+     *
+     * @param firstShard supplies this member's replica of shard 0. The replica may lag, but must have served since
+     *     startup
+     * @param available tests whether a shard recently had a quorum
      */
     DefinitionAgreement(int shards, SchemaChanges changes, Supplier<BlockDb> firstShard, IntPredicate available) {
         this.allShards = IntStream.range(0, shards).boxed().toList();
@@ -83,9 +97,9 @@ public final class DefinitionAgreement {
     // ---- Comparing
 
     /**
-     * Compares the available shards that were not compared yet.
+     * Compares the definitions of shard 0 with those of each available shard that has not been compared yet.
      *
-     * @throws IOException if one has failed. The others are compared nevertheless
+     * @throws IOException if reading a shard fails. The other shards are still compared
      */
     public void compareAvailable() throws IOException {
         Collection<IOException> failures = compare(List.of()).values();
@@ -103,19 +117,24 @@ public final class DefinitionAgreement {
         }
     }
 
-    /** Compares some shards, and all others that are available. Returns the failures by shard. */
+    /**
+     * Compares the {@code needed} shards, and all other available ones, with shard 0 unless that was already done.
+     * Returns the failures by shard.
+     */
     private Map<Integer, IOException> compare(Collection<Integer> needed) throws IOException {
         List<Integer> shards = reachable(needed);
         Map<Integer, IOException> failures = new TreeMap<>();
         for (int shard : needed) {
             if (!compared.contains(shard)) {
-                // Wait for a shard that is away without the lock.
-                ShardReader.Head unused = router.read(shard, source -> source.head(ShardReader.NOW, Long.MAX_VALUE));
+                // Wait here for an unavailable shard, so that the wait does not hold the lock.
+                ShardReader.Head unused =
+                        router.read(shard, shardReader -> shardReader.head(ShardReader.NOW, Long.MAX_VALUE));
             }
         }
         comparing.lock();
         try {
-            // Two shards may agree, and both lack what a third one has. So none counts before all are read.
+            // Two shards may agree while both lack a definition that a third has. So mark no shard as compared until
+            // all have been read.
             List<Integer> read = new ArrayList<>(List.of(0));
             for (int shard : shards.subList(1, shards.size())) {
                 try {
@@ -134,11 +153,14 @@ public final class DefinitionAgreement {
         }
     }
 
-    /** Records what differs in a shard. Returns the mismatches that nothing can settle, which are in nobody's way. */
+    /**
+     * Compares a shard's definitions with those of shard 0, and records the differences. Returns the mismatches of
+     * table policy, which cannot be repaired and block nothing.
+     */
     private List<DefinitionMismatch> compareWithFirst(int shard) throws IOException {
         List<DefinitionMismatch> permanent = new ArrayList<>();
         for (Definition.Kind kind : Definition.Kind.values()) {
-            // This needs no majority of shard 0. The replica may lag, so each mismatch is read again.
+            // Reading the local replica needs no quorum of shard 0. It may lag, so refresh() confirms each mismatch.
             for (DefinitionMismatch found : DefinitionMismatch.between(
                     Definition.all(kind, firstShard.get().snapshot()), shard, reader.list(shard, kind))) {
                 if (found.isPermanent()) {
@@ -159,7 +181,8 @@ public final class DefinitionAgreement {
     }
 
     /**
-     * Reads a definition again. A difference ends only if all shards that were compared, or had a part in it, answer.
+     * Rereads one definition from the reachable shards, and records or clears its difference. A known difference is
+     * left unchanged unless all shards that were compared, or are involved in the difference, are reachable.
      */
     private void refresh(Definition.Id id, Collection<Integer> needed) throws IOException {
         List<Integer> shards = reachable(needed);
@@ -170,17 +193,17 @@ public final class DefinitionAgreement {
         DefinitionVersions now = reader.versions(id, shards);
         if (now.agree()) {
             differences.remove(id);
-            // A table that a shard has just got may have stayed write-once there.
+            // A table definition that was just copied to a shard may have remained write-once there.
             now.permanentMismatches().forEach(each -> policyMismatches.putIfAbsent(id, each));
         } else {
             differences.put(id, now);
         }
         if (known != null && !known.areUnchangedIn(now)) {
-            refusedCopies.clear();
+            rejectedCopies.clear();
         }
     }
 
-    /** Compares all shards again, and adds what differs to the report of a verification. */
+    /** Compares the definitions of all shards again, and returns the verification report with the mismatches added. */
     public VerifyReport verify(VerifyReport report) throws IOException {
         String outage = outage();
         if (outage != null) {
@@ -196,7 +219,7 @@ public final class DefinitionAgreement {
         return DefinitionMismatch.addTo(report, found, List.of());
     }
 
-    /** Learns what other members have settled. */
+    /** Rereads all definitions that are known to differ, to notice repairs made by other members. */
     void refreshAll(Runnable progress) throws IOException {
         for (Definition.Id id : differences.keySet()) {
             refresh(id, List.of());
@@ -204,13 +227,14 @@ public final class DefinitionAgreement {
         }
     }
 
-    // ---- Settling
+    // ---- Repairing
 
     /**
-     * Reads some differences again, and copies the newest versions to the shards that may get them without an admin.
+     * Rereads the differences that {@code which} selects, and copies the newest version to the outdated shards wherever
+     * that is safe without an administrator.
      */
     void catchUp(Predicate<DefinitionVersions> which, Runnable progress) throws IOException {
-        // One copy can make another possible: a table stays erasable until its erase_after is off.
+        // Repeat, because one copy can enable another: a table must stay erasable until its erase_after is off.
         for (boolean copied = true; copied; ) {
             copied = false;
             for (DefinitionVersions each : differences.values()) {
@@ -224,12 +248,13 @@ public final class DefinitionAgreement {
     }
 
     private boolean needsAdmin(DefinitionVersions difference) {
-        return difference.safeToCopy() == null || refusedCopies.contains(difference.id());
+        return difference.safeToCopy() == null || rejectedCopies.contains(difference.id());
     }
 
     /**
-     * Returns whether the definition has changed. A shard that was not read may have a newer version, so all must take
-     * part.
+     * Tries to copy the newest version of a definition to the outdated shards. Returns false if that is not allowed now
+     * or was rejected, and true if the definition has changed. All shards must be available, because an unread shard
+     * could have a newer version.
      */
     private boolean copy(Definition.Id id) throws IOException {
         copying.lock();
@@ -250,28 +275,32 @@ public final class DefinitionAgreement {
             return true;
         } catch (RefusedException e) {
             LOG.info("{} of {} was not copied: {}", id.name(), id.kind().table(), e.getMessage());
-            if (!TEMPORARY_REFUSALS.contains(e.reason())) {
-                refusedCopies.add(id);
+            if (!TRANSIENT_REJECTIONS.contains(e.reason())) {
+                rejectedCopies.add(id);
             }
-            refresh(id, allShards); // Another member may have been quicker.
+            refresh(id, allShards); // Another member may have repaired the difference first.
             return false;
         } finally {
             copying.unlock();
         }
     }
 
-    /** As {@link SchemaChanges#change}. If the shards differ in what the command names, it settles that. */
+    /**
+     * Commits a schema change in all shards. If the shards differ in a definition that the command names, the command
+     * repairs that difference ({@link SchemaChanges#settle}).
+     */
     Commit change(List<Operation> command, String author) throws IOException {
         requireCompared(List.of(0));
         Operation leading = command.get(0);
-        // Programs repeat their creates at every start, so these must work while a shard is away.
+        // Applications repeat their create commands at every startup, so those must work while a shard is down.
         boolean creates = leading instanceof Operation.CreateTable || leading instanceof Operation.CreateIndex;
         if (!creates || outage() == null) {
             requireCompared(allShards);
             List<Definition.Id> ids = command.stream().map(Definition.Id::of).toList();
             TableName table = Definition.tableOf(leading);
             catchUp(each -> ids.contains(each.id()) || (table != null && each.concern(table)), () -> {});
-            // The properties of a create are meant for a new table, and never replace those that a shard has.
+            // The properties in a create command apply only to a new table, and must never overwrite a shard's existing
+            // ones.
             if (!(leading instanceof Operation.CreateTable) && ids.stream().anyMatch(differences::containsKey)) {
                 Commit commit = changes.settle(command, author);
                 for (Definition.Id id : ids) {
@@ -283,19 +312,27 @@ public final class DefinitionAgreement {
         return changes.change(command, author);
     }
 
-    // ---- Refusing
+    // ---- Rejecting writes and erasures
 
-    /** Whether all shards are known to agree. */
+    /** Returns whether all shards have been compared and no difference remains. */
     boolean isSettled() {
         return compared.size() == allShards.size() && differences.isEmpty();
     }
 
-    /** Whether a batch can be written without {@link #requireWritable}. */
+    /**
+     * Returns whether a batch is already known to be writable, so that the caller can skip the blocking
+     * {@link #requireWritable}.
+     */
     boolean allows(PartitionedBatch batch) {
         return isSettled() || (compared.containsAll(batch.shards()) && outdatedTable(batch) == null);
     }
 
-    /** @throws NotServedException if a batch writes to a table whose definitions may be out of date in that shard */
+    /**
+     * Checks that each shard of a batch has current definitions for the tables that the batch writes there. Compares
+     * and repairs the shards first if necessary.
+     *
+     * @throws NotServedException if such a definition may be out of date
+     */
     void requireWritable(PartitionedBatch batch) throws IOException {
         if (allows(batch)) {
             return;
@@ -331,8 +368,11 @@ public final class DefinitionAgreement {
     }
 
     /**
-     * Must return before a value of a table is erased in a shard. Shard 0 decides every hold and period. So a third
-     * shard can know more only if shard 0 has lost blocks, and no admin has checked the holds since.
+     * Checks that no other shard may protect a table's values by a legal hold or retention period. Call this before
+     * erasing a value of the table in a shard.
+     *
+     * <p>Shard 0 commits every hold and retention rule, so comparing the shard with shard 0 normally suffices. All
+     * shards are compared if shard 0 has lost blocks and no administrator has reviewed the holds since.
      *
      * @throws NotServedException if another shard may protect the value
      */
@@ -354,14 +394,17 @@ public final class DefinitionAgreement {
         }
     }
 
-    /** It names no hold, because a writer may not know of them. */
+    /**
+     * Creates the exception for a table whose definitions differ. The message names no legal hold, because the writer
+     * may not be allowed to see holds.
+     */
     private static NotServedException refusal(String verb, TableName table) {
         return new NotServedException(
                 "nothing was " + verb + ", because the shards differ in the definitions of table '" + table
                         + "'. 'blockdb-cli verify' names the difference, and the command that settles it");
     }
 
-    /** Why the background erasure must wait, or null. */
+    /** Returns why erasure by age must pause, or null if it may run. */
     @Nullable
     String erasurePause() {
         String outage = outage();
@@ -374,7 +417,7 @@ public final class DefinitionAgreement {
         return differences.isEmpty() ? null : "the shards differ in their definitions: see 'blockdb-cli verify'";
     }
 
-    /** Names a shard that is not available; null if all are. */
+    /** Returns a message naming the first shard without a quorum, or null if all shards are available. */
     @Nullable
     String outage() {
         return allShards.stream()
@@ -384,14 +427,20 @@ public final class DefinitionAgreement {
                 .orElse(null);
     }
 
-    /** Names the differences that nothing can settle; empty if there are none. */
+    /**
+     * Returns a warning about the mismatches of table policy, which cannot be repaired, or an empty string if there are
+     * none.
+     */
     public String warning() {
         return policyMismatches.values().stream()
                 .map(each -> each.text() + ". " + each.advice())
                 .collect(Collectors.joining("; "));
     }
 
-    /** Names a difference and what happens to it; null if there is none. One that needs an admin comes first. */
+    /**
+     * Describes one remaining difference and how it will be repaired, or returns null if there is none. Prefers a
+     * difference that needs an administrator.
+     */
     @Nullable
     String problem() {
         List<DefinitionVersions> open = List.copyOf(differences.values());

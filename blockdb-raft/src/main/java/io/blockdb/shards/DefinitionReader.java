@@ -16,24 +16,25 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the definitions of shards, and finds out which of two versions is the newer one.
+ * Reads definitions (tables, indexes, constraints, retention rules and legal holds) from the shards, and determines
+ * which shard has the newest version of one.
  *
- * <p>Threading: any thread. Calls block.
+ * <p>Threading: thread-safe. Calls block.
  */
 record DefinitionReader(ShardRouter router) {
     private static final int PAGE = 1000;
 
-    /** All definitions of a kind in a shard. */
+    /** Returns all definitions of one kind that a shard has. */
     Map<Definition.Id, Definition> list(int shard, Definition.Kind kind) throws IOException {
         Map<Definition.Id, Definition> all = new HashMap<>();
         ShardScanSpec rest = new ShardScanSpec(kind.table(), KeyRange.all(), false, false, false);
         for (boolean more = true; more; ) {
-            ShardScanSpec asked = rest;
-            ShardReader.Page page = router.read(shard, source -> source.list(asked, PAGE, null));
+            ShardScanSpec pageSpec = rest;
+            ShardReader.Page page = router.read(shard, reader -> reader.list(pageSpec, PAGE, null));
             for (ShardRow row : page.rows()) {
                 Definition.Id id = new Definition.Id(kind, new String(row.key(), UTF_8));
                 all.put(id, parse(shard, id, row));
-                rest = asked.after(row.key());
+                rest = pageSpec.after(row.key());
             }
             more = page.more();
         }
@@ -43,13 +44,13 @@ record DefinitionReader(ShardRouter router) {
     private Definition parse(int shard, Definition.Id id, ShardRow row) throws IOException {
         ShardRow whole = row.leftOut() == 0
                 ? row
-                : router.read(shard, source -> source.fetch(id.kind().table(), row.key(), row.sequence()));
+                : router.read(shard, reader -> reader.fetch(id.kind().table(), row.key(), row.sequence()));
         return Definition.parse(id, whole.value());
     }
 
-    /** The newest entry of a definition in a shard. */
+    /** Returns the newest entry of a definition in a shard, or empty if the shard has none. */
     Optional<CrossShardReads.LocatedRow> entry(int shard, Definition.Id id) throws IOException {
-        return router.read(shard, source -> source.find(id.kind().table(), id.key(), null));
+        return router.read(shard, reader -> reader.find(id.kind().table(), id.key(), null));
     }
 
     Version version(int shard, Definition.Id id) throws IOException {
@@ -60,10 +61,11 @@ record DefinitionReader(ShardRouter router) {
     }
 
     /**
-     * The versions of a definition. A change that is being committed is in all of them or in none: shard 0 decides it,
-     * and is the same before and after the others are read. Each read first ends the parts that are decided.
+     * Reads one definition from several shards. A concurrent schema change appears in all the versions or in none:
+     * shard 0 holds its commit record, and the read is repeated until shard 0 is the same before and after the others
+     * are read. Each read first resolves the prepared parts that have an outcome.
      *
-     * @param shards in their order, beginning with shard 0
+     * @param shards in ascending order, beginning with shard 0
      */
     DefinitionVersions versions(Definition.Id id, List<Integer> shards) throws IOException {
         for (; ; ) {
@@ -90,8 +92,9 @@ record DefinitionReader(ShardRouter router) {
     }
 
     /**
-     * Each change is a transaction of all shards. So a shard is ahead if it has committed the other's last change,
-     * while the other lacks its own. That needs neither a clock nor the record of a restore.
+     * Returns whether {@code one} is provably newer than {@code other}. Every schema change is a transaction on all
+     * shards. A shard is therefore ahead if it has committed the other's last change, while the other lacks its own.
+     * This needs neither a clock nor a record of the restore.
      */
     private boolean isNewer(Version one, Version other) throws IOException {
         if (!other.hasEntry()) {
@@ -105,18 +108,21 @@ record DefinitionReader(ShardRouter router) {
         if (theirs != null) {
             return hasCommitted(one.shard(), theirs);
         }
-        // The newest entry of a proved table is mostly a root, which no transaction has written.
+        // A proved table's newest entry is usually a table root, which is written outside any transaction.
         return own != null && one.definition().id().kind() == Definition.Kind.PROVED;
     }
 
-    /** Null if no transaction has written the entry, or if a member of 0.4.0 answers. */
+    /**
+     * Returns the id of the transaction that wrote a version. Returns null if none did, or if the responding member
+     * runs release 0.4.0.
+     */
     private @Nullable String transactionOf(Version version) throws IOException {
-        return router.read(version.shard(), source -> {
+        return router.read(version.shard(), reader -> {
                     try {
-                        return source.transactionOf(version.sequence());
+                        return reader.transactionOf(version.sequence());
                     } catch (NotServedException e) {
                         if (!ReleasedTexts.saysUnknownCall(e, "Source.transactionOf")) {
-                            throw e; // The next replica is asked.
+                            throw e; // The router then tries another replica.
                         }
                         return Optional.<String>empty();
                     }
@@ -126,7 +132,7 @@ record DefinitionReader(ShardRouter router) {
 
     private boolean hasCommitted(int shard, String transaction) throws IOException {
         return router.step(shard, participant -> participant.outcome(transaction))
-                .filter(ending -> ending.outcome().committed())
+                .filter(outcomeEntry -> outcomeEntry.outcome().committed())
                 .isPresent();
     }
 }

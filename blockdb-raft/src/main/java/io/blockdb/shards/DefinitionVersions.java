@@ -9,13 +9,17 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One definition as several shards had it at one moment.
+ * The versions that several shards had of one definition (such as a table, index or legal hold) at one point in time.
  *
- * @param all in the order of the shards, beginning with shard 0
- * @param newest a version that is known to be newer than all that differ from it; null if all agree, and in doubt
+ * @param all one version for each shard that was read, in ascending order, beginning with shard 0
+ * @param newest a version known to be newer than all that differ from it; null if all agree or the order is unknown
  */
 record DefinitionVersions(List<Version> all, @Nullable Version newest) {
-    /** @param sequence that of its newest entry in the shard, or -1 if it has none */
+    /**
+     * One shard's version of a definition.
+     *
+     * @param sequence the sequence number of the definition's newest entry in that shard, or -1 if there is none
+     */
     record Version(int shard, long sequence, Definition definition) {
         boolean hasEntry() {
             return sequence >= 0;
@@ -25,7 +29,10 @@ record DefinitionVersions(List<Version> all, @Nullable Version newest) {
             return definition.agreesWith(other.definition);
         }
 
-        /** Each root of a proved table is a new entry, but changes no definition. */
+        /**
+         * Returns whether a later read of the same shard found the definition unchanged. For a proved table this
+         * compares the content, because each new table root is a new entry but no change of definition.
+         */
         boolean isUnchangedIn(Version later) {
             return shard == later.shard
                     && (definition.id().kind() == Definition.Kind.PROVED
@@ -68,20 +75,24 @@ record DefinitionVersions(List<Version> all, @Nullable Version newest) {
         return later.all.stream().allMatch(now -> all.stream().anyMatch(each -> each.isUnchangedIn(now)));
     }
 
-    /** Whether any version is about a table. Two holds of one name may be about two tables. */
+    /**
+     * Returns whether any version applies to a table. The versions can name different tables, because the name of a
+     * legal hold can be reused.
+     */
     boolean concern(TableName table) {
         return all.stream().anyMatch(each -> Objects.equals(table, Definition.tableOf(each.definition.setting())));
     }
 
-    /** Whether a shard is known to have the newest version. */
+    /** Returns whether a shard is known to have the newest version. */
     boolean isUpToDate(int shard) {
         Version goal = newest;
         return goal != null && all.stream().anyMatch(each -> each.shard == shard && each.agreesWith(goal));
     }
 
     /**
-     * The version that all shards may get without an admin, or null. Clients see the definitions of shard 0. So that
-     * shard only gets what it lacks, and nothing that it lists is loosened or replaced.
+     * Returns the version that may be copied to all shards without an administrator, or null if there is none. Clients
+     * see the definitions of shard 0. That shard therefore only receives what it lacks, and none of its definitions is
+     * loosened or replaced.
      */
     @Nullable
     Version safeToCopy() {
@@ -95,7 +106,10 @@ record DefinitionVersions(List<Version> all, @Nullable Version newest) {
         return lacks ? newest : null;
     }
 
-    /** The ledger itself refuses a shorter {@code keep}. */
+    /**
+     * Returns whether {@code rule} erases values no earlier than {@code other}. The {@code keep} period needs no check,
+     * because the ledger itself rejects shortening it.
+     */
     private static boolean erasesNoSooner(RetentionRule rule, RetentionRule other) {
         return rule.eraseAfter().isZero()
                 || (!other.eraseAfter().isZero() && rule.eraseAfter().compareTo(other.eraseAfter()) >= 0);

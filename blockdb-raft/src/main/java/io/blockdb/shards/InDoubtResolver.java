@@ -14,27 +14,30 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Ends the parts that a coordinator has left open. The leader of each shard does that for its own. The home decides, so
- * a recovery that comes too early costs an attempt and nothing else.
+ * Resolves in-doubt transactions: prepared parts whose coordinator has not resolved them in time. Each shard's leader
+ * does this for its own shard, by asking the transaction's home shard to abort unless it has committed. The home alone
+ * records the outcome, so a premature timeout costs only a retry.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: one thread at a time calls the methods. The parts are resolved in worker threads.
  */
 final class InDoubtResolver {
     private static final Logger LOG = LoggerFactory.getLogger(InDoubtResolver.class);
 
-    /** How long a coordinator has. */
-    private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(1);
+    /**
+     * The minimum time that a coordinator gets to resolve a prepared part, from when this leader first sees the part.
+     */
+    private static final long TIMEOUT_NANOS_MIN = TimeUnit.SECONDS.toNanos(1);
 
-    private static final long PATIENCE_NANOS_MAX = TimeUnit.SECONDS.toNanos(8);
+    private static final long TIMEOUT_NANOS_MAX = TimeUnit.SECONDS.toNanos(8);
 
-    /** An election delays the end of a part. So a part is reported once it has been due for this long. */
-    private static final long LATE_NANOS = TimeUnit.SECONDS.toNanos(30);
+    /** How long a part must be overdue before it is reported as a problem. An election causes shorter delays. */
+    private static final long REPORT_AFTER_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     private final LongSupplier micros;
     private final Set<Part> running = ConcurrentHashMap.newKeySet();
 
-    /** When each open part is due. */
-    private Map<Part, Long> due = Map.of();
+    /** The time at which each prepared part times out, on the monotonic clock passed to {@link #check}. */
+    private Map<Part, Long> deadlines = Map.of();
 
     private @Nullable String problem;
 
@@ -45,10 +48,11 @@ final class InDoubtResolver {
     }
 
     /**
-     * Begins to end the parts that have been open for too long.
+     * Starts resolving, in the background, the prepared parts that have timed out.
      *
-     * @param nanos the elapsed time
-     * @return whether any part is open
+     * @param led the replicas of the shards that this member leads
+     * @param nanos the current time of a monotonic clock
+     * @return whether any of these shards has a prepared part
      */
     boolean check(List<LocalParticipant> led, long nanos) throws IOException {
         Map<Part, Long> open = new HashMap<>();
@@ -57,34 +61,35 @@ final class InDoubtResolver {
             for (OpenPart part :
                     replica.database().shard().open(replica.database().snapshot())) {
                 Part key = new Part(replica.shard(), part.sequence());
-                long at = due.getOrDefault(key, nanos + timeoutFor(part));
-                open.put(key, at);
-                if (nanos - at > LATE_NANOS) {
+                long deadline = deadlines.getOrDefault(key, nanos + timeoutFor(part));
+                open.put(key, deadline);
+                if (nanos - deadline > REPORT_AFTER_NANOS) {
                     problem = "transaction " + part.transaction() + " still locks keys in shard " + key.shard
                             + ". Check that every shard has a leader: cluster status";
                 }
-                if (nanos - at >= 0 && running.add(key)) {
+                if (nanos - deadline >= 0 && running.add(key)) {
                     replica.router().workers().execute(() -> recover(replica, part, key));
                 }
             }
         }
-        due = open;
+        deadlines = open;
         return !open.isEmpty();
     }
 
-    /** Names a part that should have ended long before the last {@link #check}; null if there is none. */
+    /** Describes a part that was long overdue at the last {@link #check}, or returns null if there was none. */
     @Nullable
     String problem() {
         return problem;
     }
 
     /**
-     * An attempt gets as much time as all before it took, so that a large transaction is not aborted again and again.
+     * Returns a part's timeout in nanoseconds: the time since its transaction first began, limited to between 1 and 8
+     * seconds. The timeout thus grows with each retry, so that a large transaction is not aborted repeatedly.
      */
     private long timeoutFor(OpenPart part) {
         return Math.max(
-                PATIENCE_NANOS,
-                Math.min(PATIENCE_NANOS_MAX, TimeUnit.MICROSECONDS.toNanos(micros.getAsLong() - part.age())));
+                TIMEOUT_NANOS_MIN,
+                Math.min(TIMEOUT_NANOS_MAX, TimeUnit.MICROSECONDS.toNanos(micros.getAsLong() - part.age())));
     }
 
     private void recover(LocalParticipant replica, OpenPart part, Part key) {

@@ -32,19 +32,20 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@link Participant} on a replica of this server. It keeps nothing in memory: the ledger decides.
+ * A {@link Participant} that runs on this member's replica of a shard. It is stateless: prepared parts, their locks and
+ * all outcomes are in the ledger.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  *
- * @param current completes once the replica has everything that was committed before
+ * @param current supplies a future that completes once the replica has applied everything committed before the call
  */
 record LocalParticipant(int shard, BlockDb database, Supplier<CompletableFuture<Void>> current, ShardRouter router)
         implements Participant {
-    /** How long a batch waits for open parts. */
-    private static final long WAIT_NANOS = TimeUnit.SECONDS.toNanos(10);
+    /** How long a write waits for conflicting prepared parts to be resolved. */
+    private static final long LOCK_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    /** How long a step may wait to share the round of the next write. */
-    private static final Duration PATIENCE = Duration.ofMillis(40);
+    /** How long a step of two-phase commit may linger, so that it shares a Raft round with the shard's next write. */
+    private static final Duration LINGER = Duration.ofMillis(40);
 
     @Override
     public Commit write(ShardReadWriteSet readWriteSet) throws IOException {
@@ -81,7 +82,7 @@ record LocalParticipant(int shard, BlockDb database, Supplier<CompletableFuture<
             return;
         }
         try {
-            Task.await(database.shard().endWithNext(step, PATIENCE));
+            Task.await(database.shard().endWithNext(step, LINGER));
         } catch (LockedException blockIsFull) {
             write(ShardReadWriteSet.of(step));
         }
@@ -95,25 +96,29 @@ record LocalParticipant(int shard, BlockDb database, Supplier<CompletableFuture<
                 .toList();
     }
 
-    /** As {@link #submitAll}, without waiting for the replies. They arrive in the committing thread. */
+    /**
+     * Proposes steps of several transactions together, without blocking, and returns a future reply for each. A reply
+     * may complete in the shard's commit thread.
+     */
     List<CompletableFuture<StepReply>> proposeSteps(List<ShardReadWriteSet> steps) {
-        // The last step that somebody waits for begins the round. The first would begin it without the others.
+        // All steps linger except the last prepare or commit, which starts the Raft round. If the first step started
+        // it, the others would miss it.
         int last = steps.size() - 1;
         while (last >= 0 && steps.get(last).step() instanceof Operation.EndPart) {
             last--;
         }
         List<CompletableFuture<StepReply>> replies = new ArrayList<>(steps.size());
         for (ShardReadWriteSet each : steps) {
-            Duration patience = replies.size() == last ? Duration.ZERO : PATIENCE;
+            Duration linger = replies.size() == last ? Duration.ZERO : LINGER;
             replies.add(Task.start(() ->
-                    each.step() instanceof Operation.EndPart end ? queueResolve(end) : proposeStep(each, patience)));
+                    each.step() instanceof Operation.EndPart end ? queueResolve(end) : proposeStep(each, linger)));
         }
         return replies;
     }
 
-    private CompletableFuture<StepReply> proposeStep(ShardReadWriteSet each, Duration patience) throws IOException {
+    private CompletableFuture<StepReply> proposeStep(ShardReadWriteSet each, Duration linger) throws IOException {
         return database.shard()
-                .propose(each.author(), each.operations(), each.conditions(), each.requestId(), patience)
+                .propose(each.author(), each.operations(), each.conditions(), each.requestId(), linger)
                 .thenCompose(commit -> Task.<StepReply>now(() -> each.step() instanceof Operation.Prepare
                         ? new StepReply.Prepared(partOf(commit))
                         : new StepReply.Decided(commit)))
@@ -123,34 +128,48 @@ record LocalParticipant(int shard, BlockDb database, Supplier<CompletableFuture<
                         : CompletableFuture.failedFuture(failure));
     }
 
-    /** Tries once more after a failure, such as a full block. After that, {@link InDoubtResolver} ends the part. */
+    /**
+     * Queues the resolution of a part for the shard's next block. If that fails, for example because the block is full,
+     * it is retried once, and then left to {@link InDoubtResolver}.
+     */
     private CompletableFuture<StepReply> queueResolve(Operation.EndPart step) throws IOException {
         CompletableFuture<?> unused = database.shard()
-                .endWithNext(step, PATIENCE)
+                .endWithNext(step, LINGER)
                 .exceptionallyCompose(
                         failure -> BlockingCalls.start(router.workers(), () -> write(ShardReadWriteSet.of(step))));
         return CompletableFuture.completedFuture(new StepReply.Queued());
     }
 
-    /** Only older transactions wait for younger ones, so no circle of them waits. */
-    private Commit write(ShardReadWriteSet readWriteSet, Predicate<OpenPart> givesWay) throws IOException {
-        long deadline = System.nanoTime() + WAIT_NANOS;
+    /**
+     * Writes with wait-die conflict handling: an older transaction waits for a younger lock holder, and a younger one
+     * aborts. Waits go in one direction only, so they cannot form a cycle. A holder whose outcome is already known is
+     * resolved first, whatever its age.
+     *
+     * @param mustAbortFor tests whether this write must abort instead of waiting for a lock holder. A write that holds
+     *     no locks in other shards can always wait
+     * @throws LockedException if the write must abort, or has waited for {@link #LOCK_TIMEOUT_NANOS}
+     */
+    private Commit write(ShardReadWriteSet readWriteSet, Predicate<OpenPart> mustAbortFor) throws IOException {
+        long deadline = System.nanoTime() + LOCK_TIMEOUT_NANOS;
         for (; ; ) {
             try {
                 return propose(readWriteSet);
             } catch (LockedException e) {
                 OpenPart holder = e.holder();
-                boolean gone = holder == null
+                boolean released = holder == null
                         || resolveIfPossible(holder)
-                        || (!givesWay.test(holder) && awaitResolved(holder, deadline));
-                if (!gone || System.nanoTime() - deadline > 0) {
+                        || (!mustAbortFor.test(holder) && awaitResolved(holder, deadline));
+                if (!released || System.nanoTime() - deadline > 0) {
                     throw e;
                 }
             }
         }
     }
 
-    /** A home that does not answer is no reason to doubt the outcome of the batch that waits. */
+    /**
+     * Resolves a lock holder if its transaction has an outcome, and returns whether it had one. I/O failures are
+     * swallowed, because they would make the outcome of the waiting write look unknown.
+     */
     private boolean resolveIfPossible(OpenPart holder) {
         try {
             return resolveIfDecided(holder).isPresent();
@@ -159,7 +178,7 @@ record LocalParticipant(int shard, BlockDb database, Supplier<CompletableFuture<
         }
     }
 
-    /** Proposes a batch once, and does not wait for locks. */
+    /** Proposes a batch once, and waits for its outcome but not for locks. */
     Commit propose(ShardReadWriteSet readWriteSet) throws IOException {
         return database.shard()
                 .write(
@@ -194,14 +213,17 @@ record LocalParticipant(int shard, BlockDb database, Supplier<CompletableFuture<
                 .orElse(null);
     }
 
-    /** The parts that are open in a snapshot and write something that is to be read. */
+    /** Returns the parts that are prepared but unresolved in a snapshot, and that write any of the keys to be read. */
     List<OpenPart> writing(Footprint read, Snapshot snapshot) throws IOException {
         return database.shard().open(snapshot).stream()
                 .filter(part -> read.conflictsWith(part.keys()))
                 .toList();
     }
 
-    /** Asks the home of a part. If that has decided, ends the part and returns the decision. */
+    /**
+     * Looks up the outcome of a part's transaction at its home shard. If there is one, resolves the part and returns
+     * the outcome. Otherwise returns empty.
+     */
     Optional<OutcomeEntry> resolveIfDecided(OpenPart part) throws IOException {
         Optional<OutcomeEntry> decided =
                 router.step(router.layout().shardOf(part.home()), home -> home.outcome(part.transaction()));
@@ -211,12 +233,18 @@ record LocalParticipant(int shard, BlockDb database, Supplier<CompletableFuture<
         return decided;
     }
 
-    /** As {@link #resolveIfDecided(OpenPart)} for several parts at once. */
+    /**
+     * Calls {@link #resolveIfDecided(OpenPart)} for several parts in parallel, and returns the outcomes in the same
+     * order.
+     */
     List<Optional<OutcomeEntry>> resolveIfDecided(List<OpenPart> parts) throws IOException {
         return router.each(IntStream.range(0, parts.size()).boxed().toList(), i -> resolveIfDecided(parts.get(i)));
     }
 
-    /** Has the home of a part decide now, and ends the part. */
+    /**
+     * Resolves an in-doubt part: asks the home shard to abort the transaction unless it has an outcome, and applies
+     * whichever outcome the home returns.
+     */
     void recover(OpenPart part) throws IOException {
         OutcomeEntry decided = router.step(
                         router.layout().shardOf(part.home()),

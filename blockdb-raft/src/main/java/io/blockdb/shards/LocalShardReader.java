@@ -47,34 +47,44 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@link ShardReader} on a replica of this server.
+ * A {@link ShardReader} that runs on this member's replica of a shard. Reads at a cross-shard snapshot include the
+ * <i>late</i> writes: those of transactions that committed within the snapshot, but were applied in this shard only
+ * after it (see {@link CrossShardReads}).
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 record LocalShardReader(LocalParticipant replica) implements ShardReader {
-    /** Larger values are fetched one at a time, so that a listing of many shards takes little memory. */
+    /**
+     * The largest value that is sent with its row. Larger values are fetched one at a time, so that a scan of many
+     * shards needs little memory.
+     */
     private static final int VALUE_BYTES_MAX = 16 << 10;
 
     private static final int PAGE_BYTES_MAX = 256 << 10;
 
-    /** The first byte of a position in a search without an order: late keys come first. */
+    /**
+     * The prefix of an unsorted query's continuation position among the late keys. These are returned before all other
+     * keys.
+     */
     private static final byte AMONG_LATE = 0;
 
     private static final byte AMONG_OTHERS = 1;
 
     /**
-     * One table of this shard at a cut.
+     * One table of this shard as a cross-shard snapshot sees it.
      *
-     * @param late the keys that open parts write whose decision is in the cut, each with the snapshot after its part.
-     *     The key was locked until then, so that snapshot has no other change of it
-     * @param lateTables all tables of clients that these parts write to
+     * @param base the shard's state at the snapshot's height
+     * @param late the keys written by parts that are only prepared in {@code base} but committed within the cross-shard
+     *     snapshot, each with the state just after its part's writes. The key was locked until then, so that state has
+     *     no other change to it
+     * @param lateTables all user tables that these parts write to
      */
     private record Moment(Snapshot base, NavigableMap<byte[], Snapshot> late, Set<TableName> lateTables) {
         Snapshot of(byte[] key) {
             return late.getOrDefault(key, base);
         }
 
-        /** With the entries that have expired since a time. */
+        /** Returns the same view with expiry evaluated at a past time, in microseconds since the Unix epoch. */
         Moment asOf(long time) {
             NavigableMap<byte[], Snapshot> dated = new TreeMap<>(late);
             dated.replaceAll((key, after) -> after.dated(time).withSinceExpired());
@@ -82,7 +92,7 @@ record LocalShardReader(LocalParticipant replica) implements ShardReader {
         }
     }
 
-    /** Ends a read before it takes a large value into memory. */
+    /** Aborts a read before it loads a large value into memory. */
     private static final class LargeValueException extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
@@ -121,7 +131,8 @@ record LocalShardReader(LocalParticipant replica) implements ShardReader {
     }
 
     /**
-     * The parts that are open in a cut which has their commit, and write something that is read. All are finished now.
+     * Returns the parts that write any of the keys to be read, and are only prepared in {@code base} although their
+     * commit record is within {@code cut}. All of them are resolved when this method returns.
      */
     private List<OpenPart> lateParts(Footprint read, Snapshot base, Cut cut) throws IOException {
         List<OpenPart> parts = replica.writing(read, base);
@@ -288,7 +299,8 @@ record LocalShardReader(LocalParticipant replica) implements ShardReader {
                 }
                 next = one.next();
             } catch (LargeValueException e) {
-                // A page without revisions only says where the next one is.
+                // A history page with a limit of 0 yields the next revision's sequence number without loading its
+                // value.
                 long sequence = snapshot.history(table, key, next, 0, 0).next();
                 rows.add(new HistoryRow(new ShardRow(key, sequence, null, e.length, 0, -1), origin(sequence)));
                 bytes += e.length;
@@ -345,15 +357,15 @@ record LocalShardReader(LocalParticipant replica) implements ShardReader {
         return CrossShardSearch.Sums.of(groups(query, cut, time, new Deadline(Shards.READ_PATIENCE)));
     }
 
-    Hits groups(Query query, Cut cut, @Nullable Long time, Runnable goingOn) throws IOException {
+    Hits groups(Query query, Cut cut, @Nullable Long time, Runnable checkCancelled) throws IOException {
         Moment now = moment(query.table(), KeyRange.all(), cut);
         Moment moment = time == null ? now : now.asOf(time);
-        return moment.base.search(query, goingOn, moment.late);
+        return moment.base.search(query, checkCancelled, moment.late);
     }
 
-    CrossShardSearch.Answer inquire(Query query, byte @Nullable [] after, Cut cut, Runnable goingOn)
+    CrossShardSearch.Answer inquire(Query query, byte @Nullable [] after, Cut cut, Runnable checkCancelled)
             throws IOException {
-        return inquire(query, after, moment(query.table(), KeyRange.all(), cut), goingOn);
+        return inquire(query, after, moment(query.table(), KeyRange.all(), cut), checkCancelled);
     }
 
     @Override
@@ -368,23 +380,24 @@ record LocalShardReader(LocalParticipant replica) implements ShardReader {
     }
 
     private static CrossShardSearch.Answer inquire(
-            Query query, byte @Nullable [] after, Moment moment, Runnable goingOn) throws IOException {
+            Query query, byte @Nullable [] after, Moment moment, Runnable checkCancelled) throws IOException {
         if (query.isCounting() || query.isGrouped()) {
-            Hits all = moment.base.search(query.after(query.isGrouped() ? after : null), goingOn, moment.late);
+            Hits all = moment.base.search(query.after(query.isGrouped() ? after : null), checkCancelled, moment.late);
             return CrossShardSearch.Answer.of(List.of(), all.next(), all);
         }
         boolean ordered = !query.order().isBlank();
         byte[] start = after == null || ordered
                 ? after
                 : after[0] == AMONG_LATE ? null : Arrays.copyOfRange(after, 1, after.length);
-        Hits hits = moment.base.search(query.after(start), goingOn);
-        // The index knows late keys as they were before. So they are left out of its answer, and compared one by one.
+        Hits hits = moment.base.search(query.after(start), checkCancelled);
+        // The base snapshot's index has the old values of late keys. Drop those hits, and match the late keys
+        // individually.
         NavigableMap<byte[], byte[]> keys = new TreeMap<>(Arrays::compareUnsigned);
-        byte[] reached = null;
+        byte[] lastPosition = null;
         for (Hits.Hit hit : hits.hits()) {
-            reached = ordered ? hit.position() : CrossShardSearch.marked(AMONG_OTHERS, hit.position());
+            lastPosition = ordered ? hit.position() : CrossShardSearch.marked(AMONG_OTHERS, hit.position());
             if (!moment.late.containsKey(hit.key())) {
-                keys.put(reached, hit.key());
+                keys.put(lastPosition, hit.key());
             }
         }
 
@@ -396,7 +409,7 @@ record LocalShardReader(LocalParticipant replica) implements ShardReader {
         }
         return CrossShardSearch.Answer.of(
                 hits(moment, query.table(), after == null ? keys : keys.tailMap(after, false)),
-                hits.complete() ? null : reached,
+                hits.complete() ? null : lastPosition,
                 hits);
     }
 

@@ -14,14 +14,15 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys of a {@link ShardScanSpec} from all shards, in order. It holds one page of each shard, and nothing open.
+ * Iterates over the rows of a {@link ShardScanSpec} in key order, by a k-way merge of all shards. It buffers one page
+ * for each shard, and keeps no cursor open on any shard.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class MergedRows {
     private static final int PAGE_MIN = 8;
 
-    /** Pages are not counted while all together stay below this size. */
+    /** The total size of buffered pages that needs no memory reservation. It is divided equally among the shards. */
     private static final int FREE_BYTES = 128 << 10;
 
     private final ShardRouter router;
@@ -29,10 +30,10 @@ public final class MergedRows {
     private final @Nullable Cut cut;
     private final int pageRows;
     private final List<Condition.RangeUnchanged> snapshots = new ArrayList<>();
-    private final PriorityQueue<ShardCursor> places;
+    private final PriorityQueue<ShardCursor> cursors;
 
-    /** For each shard, the size of a page that needs no further memory. */
-    private final int[] counted;
+    /** For each shard, the page size in bytes that is already covered by reserved or free memory. */
+    private final int[] reservedBytes;
 
     @GuardedBy("this")
     private IntConsumer memory;
@@ -44,8 +45,11 @@ public final class MergedRows {
     }
 
     /**
-     * @param expected about how many rows will be read
-     * @param memory learns how many more bytes the pages take, and may refuse them
+     * Starts the scan by reading the first page of every shard.
+     *
+     * @param expected an estimate of how many rows the caller will read
+     * @param cut the cross-shard snapshot to read, or null for each shard's latest state
+     * @param memory is called with the additional bytes that the pages need, and may throw to end the scan
      */
     MergedRows(ShardRouter router, ShardScanSpec spec, int expected, @Nullable Cut cut, IntConsumer memory)
             throws IOException {
@@ -53,10 +57,10 @@ public final class MergedRows {
         this.spec = spec;
         this.cut = cut;
         this.memory = memory;
-        this.counted = new int[router.layout().count()];
-        Arrays.fill(counted, FREE_BYTES / counted.length);
+        this.reservedBytes = new int[router.layout().count()];
+        Arrays.fill(reservedBytes, FREE_BYTES / reservedBytes.length);
         this.pageRows = PAGE_MIN + 2 * expected / router.layout().count();
-        this.places =
+        this.cursors =
                 new PriorityQueue<>(Comparator.comparing(cursor -> cursor.row().key(), spec.order()));
         for (ShardCursor first : firstPages()) {
             snapshots.add(
@@ -70,57 +74,60 @@ public final class MergedRows {
             return router.each(router.all(), shard -> read(shard, spec));
         } catch (IOException | RuntimeException e) {
             synchronized (this) {
-                memory = bytes -> {}; // Nobody would release the memory of a page that arrives after the failure.
+                memory = bytes -> {}; // A page may still arrive, and its reservation would never be released.
             }
             throw e;
         }
     }
 
     private ShardCursor read(int shard, ShardScanSpec rest) throws IOException {
-        ShardReader.Page page = router.read(shard, source -> source.list(rest, pageRows, cut));
-        count(shard, page.rows().stream().mapToInt(ShardRow::size).sum());
+        ShardReader.Page page = router.read(shard, reader -> reader.list(rest, pageRows, cut));
+        reserve(shard, page.rows().stream().mapToInt(ShardRow::size).sum());
         return new ShardCursor(shard, page, 0);
     }
 
-    /** A page replaces the one before, so only the largest of each shard counts. */
-    private synchronized void count(int shard, int bytes) {
-        if (bytes > counted[shard]) {
-            memory.accept(bytes - counted[shard]);
-            counted[shard] = bytes;
+    /**
+     * Reserves memory for a shard's new page. Each page replaces the previous one, so only growth beyond the largest so
+     * far is reserved.
+     */
+    private synchronized void reserve(int shard, int bytes) {
+        if (bytes > reservedBytes[shard]) {
+            memory.accept(bytes - reservedBytes[shard]);
+            reservedBytes[shard] = bytes;
         }
     }
 
     private void offer(ShardCursor cursor) {
         if (cursor.index < cursor.page.rows().size()) {
-            places.add(cursor);
+            cursors.add(cursor);
         }
     }
 
-    /** The row that {@link #next} will return. */
+    /** Returns the row that {@link #next} will return, or null at the end. */
     public @Nullable ShardRow peek() {
-        return places.isEmpty() ? null : places.element().row();
+        return cursors.isEmpty() ? null : cursors.element().row();
     }
 
-    /** The next row, or null at the end. */
+    /** Returns the next row, or null at the end. */
     public @Nullable ShardRow next() throws IOException {
-        ShardCursor cursor = places.peek();
+        ShardCursor cursor = cursors.peek();
         if (cursor == null) {
             return null;
         }
-        boolean turns = cursor.index + 1 == cursor.page.rows().size() && cursor.page.more();
-        ShardCursor following = turns
+        boolean needsNextPage = cursor.index + 1 == cursor.page.rows().size() && cursor.page.more();
+        ShardCursor following = needsNextPage
                 ? read(cursor.shard, spec.after(cursor.row().key()))
                 : new ShardCursor(cursor.shard, cursor.page, cursor.index + 1);
-        places.remove();
+        cursors.remove();
         offer(following);
         return cursor.row();
     }
 
     void clear() {
-        places.clear();
+        cursors.clear();
     }
 
-    /** The condition that a shard has not changed a range since this listing began. */
+    /** Returns a commit condition that a key range has not changed in a shard since this scan read its first page. */
     Condition unchanged(int shard, KeyRange read) {
         Condition.RangeUnchanged first = snapshots.get(shard);
         return new Condition.RangeUnchanged(first.table(), read, first.entries(), first.timeMicros());

@@ -9,24 +9,27 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The entry in {@code _tx} that ends a transaction in one shard.
+ * The entry in the system table {@code _tx} that records a transaction's outcome in one shard.
  *
- * @param shard that shard
- * @param outcome what the entry says, and its sequence
- * @param block its block
- * @param decision its content if it commits the transaction in its home; otherwise null
+ * @param shard the shard that stores the entry
+ * @param outcome whether the transaction committed, and the entry's sequence number
+ * @param block the block that contains the entry
+ * @param decision the commit record, if this is a commit in the transaction's home shard; otherwise null
  */
 public record OutcomeEntry(
         int shard,
         TransactionOutcome outcome,
         BlockInfo block,
         @Nullable CommitRecord decision) {
-    /** What the parts of the transaction are told, if this is the entry of its home. */
+    /**
+     * Returns the decision to send to the participants: the commit record's sequence number, or
+     * {@link Operation.EndPart#ABORTED}. Valid only for the home shard's entry.
+     */
     long forParts() {
         return outcome.committed() ? outcome.sequence() : Operation.EndPart.ABORTED;
     }
 
-    /** The batch of a committed transaction in its home, with the decision. */
+    /** Describes the batch that committed the transaction in its home shard, including the commit record. */
     Commit batch(boolean existing) {
         int entries = Objects.requireNonNull(decision).entries();
         return new Commit(

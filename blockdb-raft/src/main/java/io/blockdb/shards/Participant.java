@@ -9,51 +9,76 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 
-/** The writes of one shard, and its side of two-phase commit. Every call but {@link #write} can be repeated. */
+/**
+ * The write interface of one shard, including its side of two-phase commit. Every call except {@link #write} is safe to
+ * repeat.
+ */
 interface Participant {
-    /** Writes a batch of this shard alone. Waits for open parts that are in the way. */
+    /** Writes a batch that involves only this shard. Waits for conflicting prepared parts to be resolved. */
     Commit write(ShardReadWriteSet readWriteSet) throws IOException;
 
-    /** Returns when the throttle lets a transaction write this number of bytes. */
+    /** Blocks until this shard's write throttle admits a transaction of this many bytes. */
     void admit(long bytes) throws IOException;
 
     /**
-     * Opens a part.
+     * Prepares this shard's part of a transaction: checks its conditions, stores its writes invisibly, and locks its
+     * keys.
      *
-     * @throws LockedException if an older transaction is in the way; it waits for younger ones
+     * @throws LockedException if an older transaction holds a conflicting lock. Younger holders are waited for
+     *     (wait-die)
      */
     CommitRecord.Part prepare(ShardReadWriteSet readWriteSet, Operation.Prepare step) throws IOException;
 
-    /** Commits a transaction whose home this is. Meets other transactions as {@link #prepare} does. */
+    /**
+     * Commits a transaction whose home is this shard, by writing its local operations and the commit record as one
+     * batch. Lock conflicts are handled as in {@link #prepare}.
+     *
+     * @param age when the transaction first began, in microseconds since the Unix epoch
+     */
     Commit decide(ShardReadWriteSet readWriteSet, Operation.Decide step, long age) throws IOException;
 
     /**
-     * Ends a part.
+     * Resolves a prepared part: applies or discards its writes, and releases its locks.
      *
-     * @param urgent whether somebody waits for it. Otherwise it may wait a moment to share a round of Raft with another
+     * @param urgent whether a caller is waiting. If not, the step may linger briefly to share a Raft round with another
      *     write
      */
     @Calls.ReleasedAs("end")
     void resolve(Operation.EndPart step, boolean urgent) throws IOException;
 
-    /** Proposes steps of several transactions together, and returns a reply for each. Waits for no lock. */
+    /**
+     * Proposes the two-phase commit steps of several transactions together, and returns a reply for each. Never waits
+     * for a lock.
+     */
     @Calls.ReleasedAs("steps")
     List<StepReply> submitAll(List<ShardReadWriteSet> steps) throws IOException;
 
-    /** How a transaction has ended here by now. */
+    /**
+     * Returns the outcome that this shard has recorded for a transaction, or empty if there is none yet. The read is
+     * linearizable.
+     */
     Optional<OutcomeEntry> outcome(String transaction) throws IOException;
 
-    /** Aborts a transaction here unless it has ended, and returns how it has. Empty if it has an open part here. */
+    /**
+     * Records an abort in this shard unless the transaction already has an outcome here, and returns the outcome.
+     * Returns empty, and records nothing, if the transaction has a prepared part here.
+     */
     Optional<OutcomeEntry> abort(String transaction, String reason) throws IOException;
 
-    /** Whether an author has used a request id here within its lifetime. */
+    /** Returns whether this shard has an unexpired record of an author's request id. */
     boolean knowsRequest(String author, byte[] requestId) throws IOException;
 
-    /** The transaction that a share may repeat: that of its request id, or that of its first write-once key. */
+    /**
+     * Returns the id of the earlier transaction that a batch may be a retry of: the one that used its request id, or
+     * else the one that wrote its first key, if that key is write-once.
+     */
     @Calls.ReleasedAs("earlier")
     Optional<String> findRetried(ShardReadWriteSet readWriteSet) throws IOException;
 
-    /** Whether a transaction that has written as many entries here has written these operations. */
+    /**
+     * Returns whether a transaction wrote exactly these operations in this shard. The caller must have checked that it
+     * wrote that many entries here.
+     */
     @Calls.ReleasedAs("wrote")
     boolean hasWritten(String transaction, List<Operation> operations) throws IOException;
 }

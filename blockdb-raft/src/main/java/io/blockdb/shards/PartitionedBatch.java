@@ -22,18 +22,19 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A batch or a transaction, divided among the shards. The shard that is named first is its home.
+ * A batch or transaction, split into one read-write set for each shard. The first shard that is added is its home,
+ * which stores the commit record.
  *
- * <p>Threading: one thread fills it; afterwards any thread may read it.
+ * <p>Threading: one thread builds it, after which any thread may read it.
  */
 final class PartitionedBatch {
     private final ShardLayout layout;
     private final String author;
     private final byte @Nullable [] requestId;
-    private final Map<Integer, ShardReadWriteSet> shares = new LinkedHashMap<>();
+    private final Map<Integer, ShardReadWriteSet> readWriteSets = new LinkedHashMap<>();
 
-    /** The shard of each operation. */
-    private final List<Integer> order = new ArrayList<>();
+    /** The shard of each operation, in the order of the original batch. */
+    private final List<Integer> shardOfOperation = new ArrayList<>();
 
     PartitionedBatch(ShardLayout layout, String author, byte @Nullable [] requestId) {
         this.layout = layout;
@@ -42,8 +43,8 @@ final class PartitionedBatch {
     }
 
     /**
-     * Divides a batch whose conditions are about keys. Those on rights would add shard 0 to every batch, and are left
-     * out.
+     * Splits a batch whose conditions are on single keys. Conditions on permissions are dropped, because they would
+     * involve shard 0 in every batch.
      */
     static PartitionedBatch of(ShardLayout layout, WriteBatch batch) {
         PartitionedBatch partitioned = new PartitionedBatch(layout, batch.author(), batch.requestId());
@@ -65,7 +66,7 @@ final class PartitionedBatch {
 
     void write(int shard, Operation operation) {
         readWriteSet(shard).operations().add(operation);
-        order.add(shard);
+        shardOfOperation.add(shard);
     }
 
     void expect(Condition.OfKey condition) {
@@ -76,34 +77,34 @@ final class PartitionedBatch {
         readWriteSet(shard).conditions().add(condition);
     }
 
-    /** Lets a shard take part, even if nothing is read or written there. */
+    /** Includes a shard in the transaction, even if nothing is read or written there. */
     void include(int shard) {
         ShardReadWriteSet unused = readWriteSet(shard);
     }
 
-    /** Only the home records the request id. */
+    /** Returns a shard's read-write set, creating it if necessary. Only the home's set carries the request id. */
     ShardReadWriteSet readWriteSet(int shard) {
-        return shares.computeIfAbsent(
+        return readWriteSets.computeIfAbsent(
                 shard,
                 unused -> new ShardReadWriteSet(
-                        author, new ArrayList<>(), new ArrayList<>(), shares.isEmpty() ? requestId : null));
+                        author, new ArrayList<>(), new ArrayList<>(), readWriteSets.isEmpty() ? requestId : null));
     }
 
     int home() {
-        return shares.keySet().iterator().next();
+        return readWriteSets.keySet().iterator().next();
     }
 
-    /** All its shards, the home first. */
+    /** Returns all shards that the batch involves, the home first. */
     List<Integer> shards() {
-        return List.copyOf(shares.keySet());
+        return List.copyOf(readWriteSets.keySet());
     }
 
-    /** Its shards without the home. */
+    /** Returns the participants: all involved shards except the home. */
     List<Integer> parts() {
-        return shards().subList(1, shares.size());
+        return shards().subList(1, readWriteSets.size());
     }
 
-    /** The tables to which it writes keys in one of its shards. */
+    /** Returns the tables that the batch writes to in one of its shards. */
     Set<TableName> writtenTables(int shard) {
         Set<TableName> tables = new HashSet<>();
         for (Operation operation : readWriteSet(shard).operations()) {
@@ -113,14 +114,18 @@ final class PartitionedBatch {
     }
 
     boolean writes() {
-        return !order.isEmpty();
+        return !shardOfOperation.isEmpty();
     }
 
-    /** @throws IllegalArgumentException if all shares together exceed the limits of one batch */
+    /**
+     * Checks the whole batch, over all shards, against the limits of a single batch.
+     *
+     * @throws IllegalArgumentException if it exceeds a limit
+     */
     void checkLimits() {
         List<Operation> operations = new ArrayList<>();
         List<Condition> conditions = new ArrayList<>();
-        for (ShardReadWriteSet readWriteSet : shares.values()) {
+        for (ShardReadWriteSet readWriteSet : readWriteSets.values()) {
             operations.addAll(readWriteSet.operations());
             conditions.addAll(readWriteSet.conditions());
         }
@@ -130,17 +135,20 @@ final class PartitionedBatch {
         }
     }
 
-    /** One refusal for those of several shards, with the numbers that the operations have in the whole batch. */
+    /**
+     * Merges the rejections of several shards into one, translating each shard's operation numbers to those of the
+     * whole batch.
+     */
     RefusedException refusal(Map<Integer, RefusedException> byShard) {
         RefusedException first = Collections.min(byShard.values(), Comparator.comparing(RefusedException::reason));
         List<Integer> numbers = new ArrayList<>();
-        // These messages name a table or a part of a rule, and must fit each operation.
+        // These messages name a table or part of a constraint, so only rejections with the same message can be merged.
         boolean specific = first.reason() == Reason.RULE_VIOLATED || first.reason() == Reason.NO_SUCH_TABLE;
         byShard.forEach((shard, refused) -> {
             if (refused.reason() == first.reason()
                     && (!specific || Objects.equals(refused.getMessage(), first.getMessage()))) {
-                int[] ofShard = IntStream.range(0, order.size())
-                        .filter(i -> order.get(i).equals(shard))
+                int[] ofShard = IntStream.range(0, shardOfOperation.size())
+                        .filter(i -> shardOfOperation.get(i).equals(shard))
                         .toArray();
                 refused.operations().forEach(number -> numbers.add(ofShard[number]));
             }

@@ -19,19 +19,23 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates and changes tables, indexes, rules and holds in all shards, each by one transaction of all shards. Shard 0 is
- * the home of an admin's change.
+ * Creates and changes tables, indexes, constraints, retention rules and legal holds. Each change is one transaction on
+ * all shards. For an administrator's change, shard 0 is the home, which stores the commit record.
  *
- * <p>Threading: any thread. Calls block.
+ * <p>Threading: thread-safe. Calls block.
  */
 record SchemaChanges(ShardRouter router, TwoPhaseCoordinator coordinator, CrossShardReads reads) {
     private DefinitionReader reader() {
         return new DefinitionReader(router);
     }
 
-    /** As {@code DefinitionCommitter.commit}. Returns the entries in shard 0, once all shards have theirs. */
+    /**
+     * Commits definitions in all shards, skipping any that are already in effect. Resolves the participants before
+     * returning, and returns the commit in shard 0.
+     */
     Commit change(List<Operation> definitions, String author) throws IOException {
-        // A cluster that never had a hold may have members that cannot read a release.
+        // Reject this before proposing it: a cluster that never had a hold may have members that cannot decode its
+        // release.
         if (definitions.get(0) instanceof Operation.ReleaseHold release
                 && reader().entry(0, Definition.Id.of(release)).isEmpty()) {
             throw new RefusedException(
@@ -40,12 +44,12 @@ record SchemaChanges(ShardRouter router, TwoPhaseCoordinator coordinator, CrossS
         if (areInForce(definitions)) {
             return existing(definitions.get(definitions.size() - 1));
         }
-        List<Operation> left = declaring(definitions);
+        List<Operation> remaining = declaring(definitions);
         raiseLevel(definitions);
         for (; ; ) {
-            int count = left.size();
+            int count = remaining.size();
             try {
-                return inAllShards(left, author);
+                return inAllShards(remaining, author);
             } catch (RefusedException e) {
                 List<Integer> numbers = e.operations().stream()
                         .map(number -> number % count)
@@ -57,22 +61,22 @@ record SchemaChanges(ShardRouter router, TwoPhaseCoordinator coordinator, CrossS
                             : new RefusedException(e.reason(), numbers, String.valueOf(e.getMessage()));
                 }
                 if (definitions.get(0) instanceof Operation.CreateTable && count > 1 && numbers.contains(0)) {
-                    throw e; // The other definitions were meant for a new table.
+                    throw e; // The table exists, and the other definitions were meant only for a new one.
                 }
                 if (numbers.size() == count) {
-                    return existing(left.get(count - 1));
+                    return existing(remaining.get(count - 1));
                 }
-                left = IntStream.range(0, count)
+                remaining = IntStream.range(0, count)
                         .filter(i -> !numbers.contains(i))
-                        .mapToObj(left::get)
+                        .mapToObj(remaining::get)
                         .toList();
             }
         }
     }
 
     /**
-     * Whether shard 0 can tell alone that a command only repeats an earlier one. A repeated release or deletion is an
-     * error.
+     * Returns whether shard 0 alone shows that all the definitions are already in effect. Releasing a hold or deleting
+     * an index never counts, because repeating either is an error.
      */
     private boolean areInForce(List<Operation> definitions) throws IOException {
         for (Operation each : definitions) {
@@ -89,7 +93,7 @@ record SchemaChanges(ShardRouter router, TwoPhaseCoordinator coordinator, CrossS
         return true;
     }
 
-    /** As {@link #change}, for definitions in which the shards differ. Each shard gets those that it lacks. */
+    /** Commits definitions on which the shards differ, writing each one only to the shards that lack it. */
     Commit settle(List<Operation> definitions, String author) throws IOException {
         PartitionedBatch partitioned = withAllShards(0, author);
         for (Operation definition : definitions) {
@@ -108,11 +112,11 @@ record SchemaChanges(ShardRouter router, TwoPhaseCoordinator coordinator, CrossS
     }
 
     /**
-     * Takes the shards that are behind one step towards the version that is safe to copy. Returns false if it has
-     * changed since it was read.
+     * Moves the outdated shards one step towards the version of a definition that is safe to copy. Returns false if the
+     * definition has changed since it was read.
      *
-     * <p>A batch cannot have a condition on a system table. So the home is a shard that writes nothing. The others lock
-     * the definition with their parts, and it is read again before the commit.
+     * <p>A batch cannot have a condition on a system table. The home is therefore an up-to-date shard, which writes
+     * nothing. The outdated shards lock the definition by preparing, and it is reread before the commit.
      */
     boolean copy(DefinitionVersions difference) throws IOException {
         Version goal = Objects.requireNonNull(difference.safeToCopy());
@@ -122,7 +126,8 @@ record SchemaChanges(ShardRouter router, TwoPhaseCoordinator coordinator, CrossS
             if (!stored.agreesWith(goal)) {
                 Operation step = stored.definition().stepTo(goal.definition());
                 if (step instanceof Operation.CreateTable create && hasKeys(stored.shard(), create.table())) {
-                    // The table stays write-once there, but must take holds and rules.
+                    // The table must remain write-once in that shard, but has to accept legal holds and retention
+                    // rules.
                     step = new Operation.AlterTable(create.table(), create.erasable());
                 }
                 partitioned.write(stored.shard(), step);
@@ -138,10 +143,15 @@ record SchemaChanges(ShardRouter router, TwoPhaseCoordinator coordinator, CrossS
 
     private boolean hasKeys(int shard, TableName table) throws IOException {
         ShardScanSpec keys = new ShardScanSpec(table, KeyRange.all(), false, true, false);
-        return !router.read(shard, source -> source.list(keys, 1, null)).rows().isEmpty();
+        return !router.read(shard, shardReader -> shardReader.list(keys, 1, null))
+                .rows()
+                .isEmpty();
     }
 
-    /** Every shard records every change, because after a loss that shows which one is behind. */
+    /**
+     * Creates an empty transaction that involves all shards. Every shard thus records every schema change, which shows
+     * which shard is behind after a loss of blocks.
+     */
     private PartitionedBatch withAllShards(int home, String author) throws IOException {
         PartitionedBatch partitioned = new PartitionedBatch(router.layout(), author, null);
         partitioned.include(home);
@@ -161,7 +171,10 @@ record SchemaChanges(ShardRouter router, TwoPhaseCoordinator coordinator, CrossS
         return commit;
     }
 
-    /** A table that was never created exists only in the shards that have one of its keys. So it is created now. */
+    /**
+     * Returns the definitions, preceded by the creation of their table if that table exists only implicitly. An
+     * implicit table exists only in the shards that hold one of its keys.
+     */
     private List<Operation> declaring(List<Operation> definitions) throws IOException {
         TableName table = neededTable(definitions.get(0));
         if (table == null || table.equals(TableName.DEFAULT)) {
@@ -172,7 +185,7 @@ record SchemaChanges(ShardRouter router, TwoPhaseCoordinator coordinator, CrossS
                 .filter(each -> each.name().equals(table))
                 .findAny()
                 .orElse(null);
-        // The shards would refuse this too, but only after their level has risen.
+        // The shards would reject this too, but only after their feature version had been raised.
         if (info == null && ShardLedger.raiseFor(definitions) != null) {
             throw new RefusedException(Reason.NO_SUCH_TABLE, List.of(0), "there is no table '" + table + "'");
         }
@@ -187,7 +200,7 @@ record SchemaChanges(ShardRouter router, TwoPhaseCoordinator coordinator, CrossS
         return all;
     }
 
-    /** The table that must exist for a definition, or null. */
+    /** Returns the table that must exist before a definition is committed, or null if it needs none. */
     private static @Nullable TableName neededTable(Operation definition) {
         boolean needsNone = definition instanceof Operation.CreateTable
                 || definition instanceof Operation.DeleteIndex
@@ -195,7 +208,10 @@ record SchemaChanges(ShardRouter router, TwoPhaseCoordinator coordinator, CrossS
         return needsNone ? null : Definition.tableOf(definition);
     }
 
-    /** Shard 0 goes first. It has all members, so it refuses if any of them runs an older release. */
+    /**
+     * Raises every shard's feature version to the one that the definitions need. Shard 0 goes first: all members hold
+     * it, so it rejects the raise if any member runs an older release.
+     */
     private void raiseLevel(List<Operation> definitions) throws IOException {
         Operation.RaiseLevel raise = ShardLedger.raiseFor(definitions);
         for (int shard : raise == null ? List.<Integer>of() : router.all()) {
@@ -205,7 +221,7 @@ record SchemaChanges(ShardRouter router, TwoPhaseCoordinator coordinator, CrossS
                 if (e.reason() != Reason.LEVEL_CONFLICT) {
                     throw e;
                 }
-                // The shard has a higher level already.
+                // The shard already has a higher feature version.
             }
         }
     }
@@ -214,7 +230,7 @@ record SchemaChanges(ShardRouter router, TwoPhaseCoordinator coordinator, CrossS
         PartitionedBatch partitioned = withAllShards(0, author);
         router.all().forEach(shard -> operations.forEach(operation -> partitioned.write(shard, operation)));
         Commit commit = commit(partitioned);
-        // The answer for a hold or an index is its own entry, also if its table was created before it.
+        // For a hold or an index, return its own entry, even if the batch created the table first.
         int end = operations.size() - 1;
         return operations.get(end) instanceof Operation.PlaceHold
                         || operations.get(end) instanceof Operation.CreateIndex

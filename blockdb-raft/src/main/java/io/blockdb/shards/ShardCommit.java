@@ -6,11 +6,12 @@ import io.blockdb.service.WriteResult;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a batch or a transaction was committed.
+ * The result of committing a batch or transaction in a sharded database.
  *
- * @param home the shard of its first write
- * @param commit its batch there. The entries of other shards get their sequences a moment later
- * @param transaction id of its decision in {@code _tx}, which is the last entry of that batch; null if it needed none
+ * @param home the shard of the first write, which stores any commit record
+ * @param commit the batch in the home shard. The entries in other shards get their sequence numbers shortly afterwards
+ * @param transaction the transaction id, which is the key of the commit record in {@code _tx} and the last entry of
+ *     that batch; null if the batch needed no commit record
  */
 public record ShardCommit(int home, Commit commit, @Nullable String transaction) {
     WriteResult in(ShardLayout layout) {

@@ -6,10 +6,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What a batch or a transaction reads and writes in one shard. */
+/** The writes of a batch or transaction in one shard, and the conditions that represent its reads there. */
 record ShardReadWriteSet(
         String author, List<Operation> operations, List<Condition> conditions, byte @Nullable [] requestId) {
-    /** About the size of an operation or a condition without its keys and its value. */
+    /** The approximate size of an operation or condition, excluding its keys and value. */
     private static final int ITEM_BYTES = 128;
 
     static ShardReadWriteSet of(Operation operation) {
@@ -22,17 +22,17 @@ record ShardReadWriteSet(
         return new ShardReadWriteSet(author, all, conditions, requestId);
     }
 
-    /** The step of two-phase commit with which it ends. */
+    /** Returns the last operation, which must be a step of two-phase commit. */
     Operation.Step step() {
         return (Operation.Step) operations.get(operations.size() - 1);
     }
 
-    /** Whether it has puts or deletes, which the throttle limits. */
+    /** Returns whether there are any puts or deletes. Only those are subject to the write throttle. */
     boolean hasClientData() {
         return operations.stream().anyMatch(each -> each instanceof Operation.Put || each instanceof Operation.Delete);
     }
 
-    /** About its size in a call. */
+    /** Estimates the size of this read-write set in a call between members. */
     long estimatedBytes() {
         long bytes = author.length() + (long) ITEM_BYTES * (operations.size() + conditions.size());
         for (Operation operation : operations) {

@@ -23,30 +23,40 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The reads of one shard. Every call can be repeated. Without a cut, a read sees every write that was acknowledged
- * before it.
+ * The read interface of one shard. Every call is safe to repeat. A {@link Cut} argument selects a cross-shard snapshot.
+ * Where it is null, the read sees every write that was acknowledged before the call.
+ *
+ * <p>A released method never changes, so several reads exist in an older and a newer form.
  */
 @Calls.ReleasedAs("Source")
 interface ShardReader {
-    /** In place of a time: the newest block. */
+    /** The time argument of {@link #head} that selects the newest block. */
     long NOW = -1;
 
-    /** The end of a block, and what the blocks before it need of other ledgers. */
+    /**
+     * A shard's state at the end of a block.
+     *
+     * @param height the height of that block
+     * @param entries the number of entries up to and including that block
+     * @param needs the dependencies that the requested blocks have on entries of other shards
+     */
     record Head(long height, long entries, List<ShardLedger.Dependency> needs) {}
 
     /**
-     * The state of some keys.
+     * A version stamp for a set of keys in one shard. Equal stamps show that the keys have not changed.
      *
-     * @param newest the highest sequence of their entries, or -1
-     * @param whole whether no committed transaction has yet to write one of them
+     * @param height the shard's height when the keys were read
+     * @param newest the highest sequence number among the keys' entries, or -1 if there are none
+     * @param whole false if a committed transaction had not yet applied its write to one of the keys
      */
     record Stamp(long height, long newest, boolean whole) {}
 
     /**
-     * The first keys of a listing.
+     * One page of a scan.
      *
-     * @param more whether keys may follow
-     * @param entries with {@code time}, what a condition needs to know of the snapshot that was read
+     * @param more whether more keys may follow
+     * @param entries the number of entries in the snapshot that was read, for a later condition on the range
+     * @param time the time of that snapshot, in microseconds since the Unix epoch
      */
     record Page(List<ShardRow> rows, boolean more, long entries, long time) {}
 
@@ -54,17 +64,22 @@ interface ShardReader {
     record Origin(BlockInfo block, String author) {}
 
     /**
-     * Which revisions of a key to read: the arguments of {@link Snapshot#history(TableName, byte[], long, int, long)}.
+     * Selects a page of a key's history. The components are the arguments of
+     * {@link Snapshot#history(TableName, byte[], long, int, long)}.
      */
     record HistoryRange(TableName table, byte[] key, long from, int countMax, long bytesMax) {}
 
-    /** A revision. A delete has neither a value nor an erasure. */
+    /** One revision in a key's history. For a delete, the row has neither a value nor an erasure. */
     record HistoryRow(ShardRow row, Origin origin) {}
 
-    /** As {@link HistoryPage}. */
+    /**
+     * The wire form of a {@link HistoryPage}.
+     *
+     * @param next the sequence number of the next revision, or -1 if there is none
+     */
     record History(List<HistoryRow> revisions, long next) {}
 
-    /** A {@link Query} without its position. */
+    /** The wire form of a {@link Query}, without its continuation position, projection or grouping. */
     record BasicQuery(TableName table, String where, String order, int limit, long scanMax, boolean counting) {
         Query query() {
             Query query = Query.of(table).where(where).order(order).limit(limit).scanMax(scanMax);
@@ -72,7 +87,7 @@ interface ShardReader {
         }
     }
 
-    /** A {@link Query} with what it shows, or with its groups. */
+    /** The wire form of a {@link Query}, including its projection, grouping and aggregates. */
     record ExtendedQuery(
             BasicQuery question, String fields, String groupBy, String sum, String min, String max, boolean indexed) {
         static ExtendedQuery of(Query query) {
@@ -103,7 +118,7 @@ interface ShardReader {
         }
     }
 
-    /** A {@link DiffQuery} without a changed field. */
+    /** The wire form of a {@link DiffQuery} that all releases support. It lacks the filter on a changed field. */
     record BasicDiffQuery(
             TableName table,
             KeyRange range,
@@ -132,7 +147,10 @@ interface ShardReader {
         }
     }
 
-    /** An {@link ActivityQuery} for records with any reference, key and field. */
+    /**
+     * The wire form of an {@link ActivityQuery} that all releases support. It lacks the filters on reference, key,
+     * changed field and scope.
+     */
     record BasicActivityQuery(
             @Nullable List<TableName> tables,
             @Nullable List<TableName> readable,
@@ -151,16 +169,16 @@ interface ShardReader {
         }
     }
 
-    /** A page of changes, with the warnings of entries that its filters leave out. */
+    /** A page of changes, with warnings about entries that the filters excluded but that may be relevant. */
     record DiffWithWarnings(DiffPage page, List<String> warnings) {}
 
-    /** The same for activity. */
+    /** A page of the audit trail, with warnings about entries that the filters excluded but that may be relevant. */
     record ActivityWithWarnings(ActivityReader.Part part, List<String> warnings) {}
 
-    /** {@link DiffTotals} without gaps. */
+    /** The form of {@link DiffTotals} that older releases send, without the report of unreadable fields. */
     record BasicTotals(List<Long> counts, List<DiffTotals.Sum> sums, List<String> currencies) {}
 
-    /** A {@link DiffPage} without gaps. */
+    /** The form of {@link DiffPage} that older releases send, without the report of unreadable fields. */
     record BasicDiff(List<RecordChange> changes, BasicTotals totals, byte @Nullable [] next, long examined) {
         static BasicDiff of(DiffPage page) {
             DiffTotals all = page.totals();
@@ -181,81 +199,112 @@ interface ShardReader {
     }
 
     /**
-     * The newest block, or the last one that is not later than a time.
+     * Catches up with the shard's leader, and returns the state after the last block with a timestamp up to and
+     * including {@code time}, or after the first block if there is none.
      *
-     * @param from the first sequence whose needs are listed
+     * @param time in microseconds since the Unix epoch, or {@link #NOW}
+     * @param from the sequence number from which dependencies are listed; {@link Long#MAX_VALUE} lists none
      */
     Head head(long time, long from) throws IOException;
 
     long entries(Cut cut) throws IOException;
 
-    /** The transactions that are committed in a cut, and write to a table of this shard after it. */
+    /**
+     * Returns the ids of the transactions that committed within a cross-shard snapshot, but whose writes to a table
+     * were applied in this shard only after it.
+     */
     List<String> late(TableName table, Cut cut) throws IOException;
 
     Stamp stamp(TableName table, List<byte[]> keys) throws IOException;
 
-    /** A key with its block, if it is present. */
+    /** Returns a key's newest entry with its block, or empty if the key is absent. */
     Optional<CrossShardReads.LocatedRow> find(TableName table, byte[] key, @Nullable Cut cut) throws IOException;
 
-    /** The entry of a key with a sequence, with its value however large. */
+    /** Returns a key's entry with the given sequence number, including its value, however large. */
     @Calls.LargeAnswer
     ShardRow fetch(TableName table, byte[] key, long sequence) throws IOException;
 
     Origin origin(long sequence) throws IOException;
 
-    /** The transaction that has written an entry, if one has. Members of 0.4.0 do not know this. */
+    /** Returns the id of the transaction that wrote an entry, or empty if none did. Release 0.4.0 lacks this call. */
     Optional<String> transactionOf(long sequence) throws IOException;
 
-    /** The written and the waiting breaks, in the format of {@code BreaksFile}. Members of 0.4.0 do not know this. */
+    /**
+     * Returns the shard's recording gaps (breaks), both written and pending, in the format of {@code BreaksFile}.
+     * Release 0.4.0 lacks this call.
+     */
     byte[] breaks() throws IOException;
 
-    /** The key of an entry, if there is such an entry in a table. */
+    /** Returns the key of the entry with a sequence number, or empty if the table has no such entry. */
     Optional<byte[]> keyAt(TableName table, long sequence) throws IOException;
 
-    /** A page of a history, without large values. */
+    /** Returns a page of a key's history, omitting large values. */
     History revisions(HistoryRange span, Cut cut) throws IOException;
 
-    /** As {@link #revisions} with all values, between members of which one does not know that. */
+    /** Returns a page of a key's history, including large values. Used when either member lacks {@link #revisions}. */
     History history(HistoryRange span, Cut cut) throws IOException;
 
     Page list(ShardScanSpec spec, int limit, @Nullable Cut cut) throws IOException;
 
-    /** As {@link #inquire}, between members of which one does not know that. */
+    /** Runs a query without projection or grouping. Used when either member lacks {@link #inquire}. */
     CrossShardSearch.Result search(BasicQuery question, byte @Nullable [] after, Cut cut) throws IOException;
 
     CrossShardSearch.Answer inquire(ExtendedQuery inquiry, byte @Nullable [] after, Cut cut) throws IOException;
 
-    /** As {@link #inquire}, for groups with their currencies. The time decides what has expired; null is now. */
+    /**
+     * Runs a grouped query, and also returns the currencies of each group.
+     *
+     * @param time the time at which expiry is evaluated, in microseconds since the Unix epoch, or null for now
+     */
     CrossShardSearch.Sums sum(ExtendedQuery inquiry, byte @Nullable [] after, Cut cut, @Nullable Long time)
             throws IOException;
 
     List<CrossShardReads.Table> tables(boolean sizes, @Nullable Cut cut) throws IOException;
 
-    /** The time of this shard's newest block in a cut. */
+    /**
+     * Returns the timestamp of this shard's last block in a cross-shard snapshot, in microseconds since the Unix epoch.
+     */
     long time(Cut cut) throws IOException;
 
-    /** As {@link #inquire}, with the entries that have expired since. */
+    /**
+     * Runs a query with expiry evaluated at the snapshot's time, so that it also finds entries that have expired since.
+     */
     CrossShardSearch.Answer inquireAsOf(ExtendedQuery inquiry, byte @Nullable [] after, DatedCut at) throws IOException;
 
-    /** A page of changes, without large values. */
+    /**
+     * Returns a page of the changes between two snapshots, omitting large values. The gaps are the fields that the
+     * query's condition could not read.
+     */
     DiffPage diffWithGaps(@Nullable DatedCut from, DatedCut to, BasicDiffQuery query) throws IOException;
 
-    /** As {@link #diffWithGaps}, between members of which one does not know that. */
+    /**
+     * Returns a page of changes without the report of unreadable fields. Used when either member lacks
+     * {@link #diffWithGaps}.
+     */
     BasicDiff diff(@Nullable DatedCut from, DatedCut to, BasicDiffQuery query) throws IOException;
 
-    /** A page of activity, from so many of the oldest entries between two cuts. */
+    /**
+     * Returns a page of the audit trail between two cross-shard snapshots.
+     *
+     * @param remaining how many of the period's entries, counted from the oldest, have not been read yet
+     */
     ActivityReader.Part activity(Cut from, Cut to, BasicActivityQuery query, long remaining) throws IOException;
 
-    /** As {@link #diffWithGaps}, with a filter that members of 0.3.0 do not know. */
+    /** Returns a page of changes, and supports the filter on a changed field. Release 0.3.0 lacks this call. */
     DiffPage filteredDiff(@Nullable DatedCut from, DatedCut to, DiffQuery query) throws IOException;
 
-    /** As {@link #activity}, with filters that members of 0.3.0 do not know. */
+    /** Returns a page of the audit trail, and supports all filters. Release 0.3.0 lacks this call. */
     ActivityReader.Part filteredActivity(Cut from, Cut to, ActivityQuery query, long remaining) throws IOException;
 
-    /** As {@link #filteredDiff}, with warnings that members of 0.4.0 do not know. */
+    /**
+     * Returns the result of {@link #filteredDiff} with warnings about excluded entries. Release 0.4.0 lacks this call.
+     */
     DiffWithWarnings diffWithWarnings(@Nullable DatedCut from, DatedCut to, DiffQuery query) throws IOException;
 
-    /** As {@link #filteredActivity}, with warnings that members of 0.4.0 do not know. */
+    /**
+     * Returns the result of {@link #filteredActivity} with warnings about excluded entries. Release 0.4.0 lacks this
+     * call.
+     */
     ActivityWithWarnings activityWithWarnings(Cut from, Cut to, ActivityQuery query, long remaining) throws IOException;
 
     DueCount countDue(TableName table, long seconds) throws IOException;

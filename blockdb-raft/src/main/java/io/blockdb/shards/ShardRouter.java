@@ -12,35 +12,41 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.stream.IntStream;
 
-/** The way to all shards, wherever they are. Calls block. */
+/** Routes calls to a replica of a shard, on this member or another one. Calls block unless stated otherwise. */
 interface ShardRouter {
     ShardLayout layout() throws IOException;
 
-    /** Makes a step of two-phase commit. It may run twice. */
+    /**
+     * Calls a shard for a step of two-phase commit. The call is retried if its response is lost, so it must be
+     * idempotent.
+     */
     <R> R step(int shard, Call<Participant, R> call) throws IOException;
 
     /**
-     * Makes one attempt at {@link Participant#admit}, and returns at once. What depends on the future must not block.
+     * Makes a single attempt at {@link Participant#admit}, without blocking. Callbacks on the future must not block.
      */
     CompletableFuture<Void> admit(int shard, long bytes) throws IOException;
 
-    /** Makes one attempt at {@link Participant#submitAll}. A replica of this server may complete the replies later. */
+    /**
+     * Makes a single attempt at {@link Participant#submitAll}. For a local replica, the replies may complete after this
+     * method returns.
+     */
     List<CompletableFuture<StepReply>> proposeSteps(int shard, List<ShardReadWriteSet> steps) throws IOException;
 
-    /** Writes a batch of one shard at most once. */
+    /** Writes a single-shard batch, at most once: the call is not retried if its response is lost. */
     Commit write(int shard, ShardReadWriteSet readWriteSet) throws IOException;
 
     <R> R read(int shard, Call<ShardReader, R> call) throws IOException;
 
-    /** Has a thread for each task. */
+    /** Returns an executor for blocking tasks, which never queues one task behind another. */
     Executor workers();
 
-    /** The numbers of all shards. */
+    /** Returns the numbers of all shards, in ascending order. */
     default List<Integer> all() throws IOException {
         return IntStream.range(0, layout().count()).boxed().toList();
     }
 
-    /** Does something for several shards at once, and returns the results in their order. */
+    /** Runs a call for each of the shards in parallel, and returns the results in the same order. */
     default <R> List<R> each(List<Integer> shards, Call<Integer, R> call) throws IOException {
         List<R> results = new ArrayList<>();
         for (CompletableFuture<R> result : start(shards, call)) {
@@ -49,7 +55,10 @@ interface ShardRouter {
         return results;
     }
 
-    /** As {@link #each}, with a result or a failure for each shard. The caller's thread does the last one. */
+    /**
+     * Starts a call for each of the shards in parallel, and returns their futures in the same order. The last call runs
+     * in the calling thread.
+     */
     default <R> List<CompletableFuture<R>> start(List<Integer> shards, Call<Integer, R> call) {
         List<CompletableFuture<R>> results = new ArrayList<>();
         for (int shard : shards) {

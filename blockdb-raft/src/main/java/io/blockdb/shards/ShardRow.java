@@ -5,14 +5,15 @@ import io.blockdb.db.Revision;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A present key, as a shard has sent it. {@link CrossShardReads#revision} fetches a value that was left out.
+ * An entry as a shard sends it in a response. If the value was too large to include, {@link CrossShardReads#revision}
+ * fetches it.
  *
  * @param key the key
- * @param sequence sequence of its newest entry, in the ledger of its shard
- * @param value null if it was erased or left out
- * @param leftOut length of the value if it was too large to be sent along; otherwise 0
- * @param expiresAt as {@link Revision#expiresAt}
- * @param erasure as {@link Revision#erasureSequence}
+ * @param sequence the entry's sequence number in its shard's ledger
+ * @param value the value, or null if it was erased or omitted, or if the entry is a delete
+ * @param leftOut the value's length in bytes if it was too large to include; otherwise 0
+ * @param expiresAt when the entry expires, in microseconds since the Unix epoch; 0 for never
+ * @param erasure the sequence number of the entry that erased the value, or -1 if it was not erased
  */
 public record ShardRow(byte[] key, long sequence, byte @Nullable [] value, int leftOut, long expiresAt, long erasure) {
     static ShardRow of(Revision revision) {
@@ -25,7 +26,9 @@ public record ShardRow(byte[] key, long sequence, byte @Nullable [] value, int l
                 revision.erasureSequence());
     }
 
-    /** The entry of a row that has its value, if it has any. */
+    /**
+     * Converts this row to a revision. The value must not have been omitted, or the revision would look like a delete.
+     */
     Revision revision(TableName table) {
         Revision.State state =
                 erasure >= 0 ? Revision.State.ERASED : value == null ? Revision.State.DELETED : Revision.State.PRESENT;

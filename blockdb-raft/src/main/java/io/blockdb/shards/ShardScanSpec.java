@@ -6,16 +6,16 @@ import java.util.Arrays;
 import java.util.Comparator;
 
 /**
- * Which keys to list, and how.
+ * The parameters of a range scan on the shards.
  *
- * @param table the table
- * @param range the keys
- * @param reverse whether the greatest key comes first
- * @param keysOnly whether no values are needed
- * @param expired whether expired entries count as present
+ * @param table the table to scan
+ * @param range the range of keys
+ * @param reverse whether to scan in descending key order
+ * @param keysOnly whether values may be omitted
+ * @param expired whether to include expired entries
  */
 public record ShardScanSpec(TableName table, KeyRange range, boolean reverse, boolean keysOnly, boolean expired) {
-    /** The rest of this listing behind a key. */
+    /** Returns the remainder of this scan after a key, exclusive. */
     ShardScanSpec after(byte[] key) {
         KeyRange rest = reverse
                 ? KeyRange.between(range.from(), key)

@@ -30,15 +30,16 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@link Transaction} over all shards. It reads the newest state of each key, and its commit checks that none of them
- * has changed. So what it has read fits together only if the commit succeeds. A read-only one reads a closed cut
+ * A transaction over all shards, with optimistic concurrency control. It reads the latest state of each key, buffers
+ * its writes, and validates at commit that nothing it read has changed. Unlike in a {@link Transaction}, its reads are
+ * thus mutually consistent only if the commit succeeds. A read-only transaction reads a consistent cross-shard snapshot
  * instead.
  *
- * <p>Threading: one thread at a time. Calls block.
+ * <p>Threading: not thread-safe. Calls block.
  */
 public final class ShardTransaction {
     private static final long ABSENT = -1;
-    private static final int SCANNED_USUALLY = 100;
+    private static final int EXPECTED_SCAN_ROWS = 100;
 
     private final ShardRouter router;
     private final TwoPhaseCoordinator coordinator;
@@ -48,25 +49,31 @@ public final class ShardTransaction {
     private final String id;
     private final String author;
 
-    /** When it began. One that only reads hides what had expired then. */
+    /**
+     * When the transaction began, in microseconds since the Unix epoch. This is its wait-die priority and, if it is
+     * read-only, the time at which expiry is evaluated.
+     */
     private final long age;
 
-    /** Null unless it only reads. */
+    /** The snapshot that a read-only transaction reads; null for a read-write transaction. */
     private final @Nullable Cut cut;
 
-    /** By index key. */
-    private final NavigableMap<byte[], Condition.OfKey> seen = new TreeMap<>(Arrays::compareUnsigned);
+    /**
+     * The read set: for each key that was read, the condition that it is unchanged. Keyed by
+     * {@link TableName#indexKey}.
+     */
+    private final NavigableMap<byte[], Condition.OfKey> readSet = new TreeMap<>(Arrays::compareUnsigned);
 
-    /** By index key. */
+    /** The buffered puts and deletes, keyed by {@link TableName#indexKey}. */
     private final NavigableMap<byte[], Revision> written = new TreeMap<>(Arrays::compareUnsigned);
 
     private final List<Scan> scans = new ArrayList<>();
 
     /**
-     * A present key.
+     * The result of reading a key that exists.
      *
-     * @param revision its entry; the sequence is -1 if this transaction has written it
-     * @param block the block of the entry; null if this transaction has written it
+     * @param revision the key's entry; its sequence number is -1 if this transaction wrote it
+     * @param block the block of the entry, or null if this transaction wrote it
      */
     public record Entry(Revision revision, @Nullable BlockInfo block) {}
 
@@ -91,7 +98,7 @@ public final class ShardTransaction {
     }
 
     /**
-     * The newest revision of a key, or null if the key is absent.
+     * Returns the newest revision of a key, including this transaction's own writes, or null if the key is absent.
      *
      * @throws ConflictException if the key has changed since this transaction first read it
      */
@@ -111,7 +118,7 @@ public final class ShardTransaction {
             long sequence = found == null
                     ? ABSENT
                     : Math.max(found.row().sequence(), found.row().erasure());
-            Condition.OfKey first = seen.putIfAbsent(
+            Condition.OfKey first = readSet.putIfAbsent(
                     table.indexKey(key),
                     found == null ? new Condition.Absent(table, key) : new Condition.Unchanged(table, key, sequence));
             if (first != null
@@ -122,7 +129,12 @@ public final class ShardTransaction {
         return found;
     }
 
-    /** As {@link Transaction#put(TableName, byte[], byte[], long)}. */
+    /**
+     * Buffers a put until the commit. In a write-once table, a put without expiry does nothing if the key already has
+     * the same value, and fails if it has another or an erased one.
+     *
+     * @param expiresAt when the entry expires, in microseconds since the Unix epoch; 0 for never
+     */
     public void put(TableName table, byte[] key, byte[] value, long expiresAt) throws IOException {
         Entry present = policies.apply(table) == TablePolicy.WRITE_ONCE && expiresAt == 0 ? find(table, key) : null;
         if (present == null) {
@@ -134,7 +146,11 @@ public final class ShardTransaction {
         }
     }
 
-    /** As {@link Transaction#delete}. */
+    /**
+     * Buffers a delete until the commit.
+     *
+     * @throws RefusedException if the table is write-once or the key is absent
+     */
     public void delete(TableName table, byte[] key) throws IOException {
         if (policies.apply(table) != TablePolicy.VERSIONED) {
             throw new RefusedException(
@@ -163,12 +179,12 @@ public final class ShardTransaction {
         written.put(revision.table().indexKey(revision.key()), revision);
     }
 
-    /** What it has written so far, ordered by table and key. */
+    /** Returns the buffered writes, ordered by table and key. */
     public Collection<Revision> written() {
         return Collections.unmodifiableCollection(written.values());
     }
 
-    /** Reads the present keys of a range in order, with the writes that this transaction has made so far. */
+    /** Starts an ascending scan of a key range, which includes the writes that this transaction has made so far. */
     public Scan scan(TableName table, KeyRange range) throws IOException {
         Scan scan = new Scan(table, range);
         if (cut == null) {
@@ -177,7 +193,7 @@ public final class ShardTransaction {
         return scan;
     }
 
-    /** A scan. The transaction depends on the part of its range that was read. */
+    /** A range scan within a transaction. The commit validates only the part of the range that was actually read. */
     public final class Scan implements AutoCloseable {
         private final TableName table;
         private final KeyRange range;
@@ -191,7 +207,7 @@ public final class ShardTransaction {
             this.stored = new MergedRows(
                     router,
                     new ShardScanSpec(table, range, false, false, cut != null),
-                    SCANNED_USUALLY,
+                    EXPECTED_SCAN_ROWS,
                     cut,
                     bytes -> {});
             this.own = new ArrayDeque<>(written.values().stream()
@@ -199,7 +215,7 @@ public final class ShardTransaction {
                     .toList());
         }
 
-        /** The next present key, or null at the end. */
+        /** Returns the entry of the next key, or null at the end. */
         public @Nullable Revision next() throws IOException {
             for (ShardRow row; (row = stored.peek()) != null || !own.isEmpty(); ) {
                 int order = row == null
@@ -221,7 +237,7 @@ public final class ShardTransaction {
             return null;
         }
 
-        /** Frees the rows that were not read. */
+        /** Frees the buffered rows that were not read. */
         @Override
         public void close() {
             stored.clear();
@@ -230,11 +246,12 @@ public final class ShardTransaction {
     }
 
     /**
-     * Commits. A transaction without writes is checked in the same way, if it has read more than one key.
+     * Validates the reads and commits the writes. A transaction without writes is validated too, if it has read more
+     * than one key.
      *
-     * @return where its decision is; null if it needed none
-     * @throws RefusedException with the reason {@code CONDITION_FAILED} if it should be run again
-     * @throws OutcomeUnknownException if it may have been committed
+     * @return the commit in the home shard, or null if there was nothing to write or validate
+     * @throws RefusedException with the reason {@code CONDITION_FAILED} if the transaction should be retried
+     * @throws OutcomeUnknownException if the transaction may have been committed
      */
     public @Nullable ShardCommit commit() throws IOException {
         PartitionedBatch partitioned = new PartitionedBatch(router.layout(), author, null);
@@ -245,14 +262,14 @@ public final class ShardTransaction {
                             ? new Operation.Delete(each.table(), each.key())
                             : new Operation.Put(each.table(), each.key(), value, each.expiresAt()));
         }
-        seen.values().forEach(partitioned::expect);
+        readSet.values().forEach(partitioned::expect);
         for (Scan scan : scans) {
             KeyRange read = scan.read;
             if (read != null) {
                 router.all().forEach(shard -> partitioned.expect(shard, scan.stored.unchanged(shard, read)));
             }
         }
-        if (!partitioned.writes() && partitioned.shards().size() <= 1 && seen.size() <= 1) {
+        if (!partitioned.writes() && partitioned.shards().size() <= 1 && readSet.size() <= 1) {
             return null;
         }
         agreement.requireWritable(partitioned);

@@ -36,36 +36,42 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All shards as one {@link Store}, seen from one member. It routes, merges, and commits in two phases. Each ledger has
- * system tables of its own, so it reads none of them.
+ * Presents all shards as one {@link Store} on a member. It routes requests, merges results, and uses two-phase commit
+ * for writes to several shards. It offers no reads of system tables, because each ledger has its own.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class ShardedStore implements HostedStore {
     private final Task<Shards> shards;
     private final IntFunction<Replica> replicas;
 
     /**
-     * @param shards fails while this member does not serve
-     * @param replicas this member's replica of each shard, which fails while the member holds none
+     * Creates a store that looks up the shards and replicas on each call.
+     *
+     * @param shards supplies the shards, and throws while this member is not serving
+     * @param replicas returns this member's replica of a shard. Using it fails while the member does not hold that
+     *     shard
      */
     public ShardedStore(Task<Shards> shards, IntFunction<Replica> replicas) {
         this.shards = shards;
         this.replicas = replicas;
     }
 
-    /** Every member holds shard 0, which has the tables and the principals. */
+    /**
+     * Returns this member's replica of shard 0, which every member holds. It stores the table definitions and the
+     * principals.
+     */
     private Replica first() {
         return replicas.apply(0);
     }
 
     @Override
-    public CompletableFuture<WriteResult> write(WriteBatch batch, Executor answers) {
+    public CompletableFuture<WriteResult> write(WriteBatch batch, Executor callbackExecutor) {
         return Task.start(() -> {
             first().checkRoom();
             Shards all = shards.run();
             ShardLayout layout = all.layout();
-            return all.write(batch, answers).thenApply(committed -> committed.in(layout));
+            return all.write(batch, callbackExecutor).thenApply(committed -> committed.in(layout));
         });
     }
 
@@ -96,12 +102,12 @@ public final class ShardedStore implements HostedStore {
         });
     }
 
-    /** Whether this member serves a shard itself. */
+    /** Returns whether this member serves a shard from a local replica. */
     public boolean isHere(int shard) throws IOException {
         return shard == 0 || shards.run().replicas().serving(shard) != null;
     }
 
-    /** Reads one key of this member's replica, and blocks no thread. */
+    /** Opens a snapshot for reading a single key from the local replica, without blocking a thread. */
     private CompletableFuture<StoreSnapshot> readHere(Shards all, int shard, ReadPoint.Keys key, ReadPoint at)
             throws IOException {
         Replica replica = replicas.apply(shard);
@@ -131,7 +137,7 @@ public final class ShardedStore implements HostedStore {
     public TableCreation createTable(List<Operation> definitions, String author) throws IOException {
         first().checkRoom();
         Shards all = shards.run();
-        // Shard 0 decides every change of a table, so it also knows those that other shards have only prepared.
+        // Shard 0 commits every schema change, so once current it includes those that other shards have only prepared.
         Task.await(first().awaitCurrent(Consistency.LINEARIZABLE, 0));
         return first().database().shard().createTable(definitions, planned -> {
             try {
@@ -247,14 +253,14 @@ public final class ShardedStore implements HostedStore {
         Integer ofKey = keys != null && keys.list().size() == 1
                 ? shardOf(keys.table(), keys.list().get(0))
                 : null;
-        BreakReader.Ledgers asked = new BreakReader.Ledgers() {
+        BreakReader.Ledgers ledgerReader = new BreakReader.Ledgers() {
             @Override
             public List<List<Break>> breaks() throws IOException {
                 if (ofKey == null) {
                     return reads.breaks().shards();
                 }
-                // The history of a key needs no majority of other shards. Shard 0 records a choice between histories
-                // for all.
+                // A single key's history must not need a quorum of unrelated shards. Shard 0 is included because it
+                // records a choice between forked histories for all shards.
                 return List.of(breaksOf(0, to), breaksOf(ofKey, to));
             }
 
@@ -278,7 +284,7 @@ public final class ShardedStore implements HostedStore {
             }
         };
         Task.await(first().awaitCurrent(to.consistency(), to.maxLagMillis()));
-        return new BreakReader(first().database(), asked, from, to);
+        return new BreakReader(first().database(), ledgerReader, from, to);
     }
 
     private List<Break> breaksOf(int shard, ReadPoint at) throws IOException {

@@ -20,16 +20,26 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
-/** A transaction on all shards. */
+/**
+ * The {@link Tx} of a sharded database. It combines a {@link ShardTransaction}, which reads and commits, with a
+ * transaction on shard 0 that holds the locks.
+ */
 final class ShardedTx implements Tx {
     private final Shards all;
     private final Replica first;
     private final ShardTransaction transaction;
 
-    /** Writes nothing. It holds the locks for the keys of all shards in shard 0, which every member has. */
+    /**
+     * A transaction on shard 0 that writes nothing and only holds the locks, for the keys of all shards. Every member
+     * has a replica of shard 0.
+     */
     private final Transaction locks;
 
-    /** @param first shard 0, which must be current */
+    /**
+     * Begins a transaction.
+     *
+     * @param first this member's replica of shard 0, which must have caught up with its leader
+     */
     ShardedTx(Shards all, Replica first, Tx.Options options) throws IOException {
         String id = options.id();
         Transactions ofFirst = first.database().transactions();
@@ -97,15 +107,16 @@ final class ShardedTx implements Tx {
     }
 
     /**
-     * The rights are in shard 0, which has no order with the other ledgers. The caller has just checked them, so they
-     * are checked again only after a wait for locks. That wait occupies no thread.
+     * Locks the written keys without blocking a thread, and then commits. Permissions are stored in shard 0, whose log
+     * is not ordered with those of other shards, so the commit cannot validate them. The caller has just checked them,
+     * and they are rechecked only after a wait for locks.
      */
     @Override
-    public CompletableFuture<@Nullable WriteResult> commit(List<Condition.Unchanged> rights, Executor answers)
-            throws IOException {
+    public CompletableFuture<@Nullable WriteResult> commit(
+            List<Condition.Unchanged> permissions, Executor callbackExecutor) throws IOException {
         first.checkRoom();
         CompletableFuture<Void> locked = Task.start(() -> locks.lockWrites(transaction.written()));
-        return (locked.isDone() ? locked : locked.thenCompose(granted -> all.confirmPermissions(rights)))
+        return (locked.isDone() ? locked : locked.thenCompose(granted -> all.confirmPermissions(permissions)))
                 .thenCompose(permitted -> all.<@Nullable WriteResult>start(this::commitLocked))
                 .whenComplete((written, failure) -> locks.close());
     }

@@ -43,43 +43,50 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All shards of a cluster as one database, seen from one member.
+ * A member's entry point to all shards of the cluster. It connects the router, the two-phase commit coordinator,
+ * cross-shard reads and the check of definitions, and runs their background tasks.
  *
- * <p>Threading: any thread. Methods without a future block.
+ * <p>Threading: thread-safe. Methods that return no future may block.
  */
 public final class Shards {
-    /** Longer than a call may wait for locks or for a leader. */
-    private static final Duration WRITE_PATIENCE = Duration.ofSeconds(12);
+    /** The timeout of a remote write call. It exceeds the time that the callee may wait for locks or for a leader. */
+    private static final Duration WRITE_TIMEOUT = Duration.ofSeconds(12);
 
-    /** Other transactions queue behind a shared call, so it gives up early. */
-    private static final Duration SHARED_PATIENCE = Duration.ofSeconds(1);
+    /**
+     * The timeout of a remote call that carries the steps of several transactions. It is short, because other
+     * transactions queue behind the call.
+     */
+    private static final Duration BATCHED_CALL_TIMEOUT = Duration.ofSeconds(1);
 
     static final Duration READ_PATIENCE = Duration.ofSeconds(25);
 
-    /** A shard that has had no leader for this long is not just holding an election. */
-    private static final long AWAY_NANOS = TimeUnit.SECONDS.toNanos(5);
+    /** How long a shard must be leaderless to count as unavailable. An election takes less time. */
+    private static final long UNAVAILABLE_AFTER_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    private static final long LOOK_MILLIS = 200;
+    private static final long POLL_MILLIS = 200;
 
     private final ShardedMember replicas;
     private final ShardRouter router = new ClusterRouter();
     private final ShardService<Participant> participants;
-    private final ShardService<ShardReader> sources;
+    private final ShardService<ShardReader> readers;
     private final TwoPhaseCoordinator coordinator;
     private final CrossShardReads reads;
     private final DefinitionAgreement agreement;
-    private final Duty comparing =
+    private final Duty comparisonTask =
             new Duty("shard_definitions", "keeping the definitions of the shards equal", this::compare);
 
-    /** When all shards were last seen with a majority. */
-    private volatile long completeAt = System.nanoTime();
+    /** The {@link System#nanoTime} at which all shards were last seen to have a quorum. */
+    private volatile long allAvailableAt = System.nanoTime();
 
-    /** Answers the other members until the replicas are closed. */
+    /**
+     * Registers the shard services and starts the background tasks. The services respond to other members until the
+     * replicas are closed.
+     */
     public Shards(ShardedMember replicas, MemberConfig config) {
         LongSupplier micros = config.options().environment().clock()::micros;
         this.replicas = replicas;
-        this.participants = replicas.offer(Participant.class, WRITE_PATIENCE, this::participant);
-        this.sources = replicas.offer(
+        this.participants = replicas.offer(Participant.class, WRITE_TIMEOUT, this::participant);
+        this.readers = replicas.offer(
                 ShardReader.class, READ_PATIENCE, (shard, member) -> new LocalShardReader(participant(shard, member)));
         this.coordinator = new TwoPhaseCoordinator(router, config.nodeId(), micros);
         this.reads = new CrossShardReads(router, coordinator);
@@ -89,10 +96,10 @@ public final class Shards {
                 () -> first().openDatabase(),
                 shard -> replicas.lastTopology().leader(shard) != null);
         if (config.options().readOnly()) {
-            return; // No part can end. One that its home has not decided is in no reader's way.
+            return; // A read-only member cannot resolve parts, and a part without an outcome blocks no reader.
         }
         replicas.pauseErasureWhile(agreement::erasurePause);
-        replicas.start(comparing.check(DutyStatus.State.PAUSED, agreement::problem));
+        replicas.start(comparisonTask.check(DutyStatus.State.PAUSED, agreement::problem));
         InDoubtResolver resolver = new InDoubtResolver(micros);
         replicas.start(new Duty(
                 "open_transactions",
@@ -100,18 +107,21 @@ public final class Shards {
                 () -> ShardedMember.result(resolver.check(led(), System.nanoTime()), resolver.problem())));
     }
 
-    /** Every member compares, because each refuses the requests of its own clients. The leader of shard 0 copies. */
+    /**
+     * Runs one step of the background task that compares the shards' definitions. Every member compares, because each
+     * rejects its own clients' requests. Only the leader of shard 0 repairs differences.
+     */
     private StepResult compare() throws IOException {
         if (agreement.outage() == null) {
-            completeAt = System.nanoTime();
+            allAvailableAt = System.nanoTime();
         }
         RaftMember first = replicas.serving(0);
         if (first != null && !agreement.isSettled()) {
             agreement.compareAvailable();
             if (first.isLeader()) {
-                agreement.catchUp(difference -> true, comparing::progress);
+                agreement.catchUp(difference -> true, comparisonTask::progress);
             } else {
-                agreement.refreshAll(comparing::progress);
+                agreement.refreshAll(comparisonTask::progress);
             }
         }
         return StepResult.DONE;
@@ -161,7 +171,10 @@ public final class Shards {
                 throws IOException {
             RaftMember member = replicas.acquire(shard);
             if (member == null) {
-                return participants.within(SHARED_PATIENCE).tryRemote(shard, remote -> remote.submitAll(steps)).stream()
+                return participants
+                        .within(BATCHED_CALL_TIMEOUT)
+                        .tryRemote(shard, remote -> remote.submitAll(steps))
+                        .stream()
                         .map(CompletableFuture::completedFuture)
                         .toList();
             }
@@ -182,7 +195,7 @@ public final class Shards {
 
         @Override
         public <R> R read(int shard, Call<ShardReader, R> call) throws IOException {
-            return sources.call(shard, call);
+            return readers.call(shard, call);
         }
 
         @Override
@@ -206,53 +219,64 @@ public final class Shards {
         return led;
     }
 
-    /** An id for a transaction of this member. */
+    /** Returns a new, unique id for a transaction that this member coordinates. */
     String newId() {
         return coordinator.newId();
     }
 
-    /** Where the shards are. */
+    /** Returns the member that holds the local replicas and tracks where the other shards are. */
     public ShardedMember replicas() {
         return replicas;
     }
 
-    /** As {@link ShardedMember#layout}. */
+    /**
+     * Returns the shard layout: the shards' ledger ids and the mapping of keys to shards.
+     *
+     * @throws NotServedException until this member has created or copied shard 0
+     */
     public ShardLayout layout() throws IOException {
         return replicas.layout();
     }
 
-    /** Whether the shards have the same definitions. Use it only once this member's replica of shard 0 has served. */
+    /**
+     * Returns the tracker of whether all shards have the same definitions. Use it only once this member's replica of
+     * shard 0 has served.
+     */
     public DefinitionAgreement agreement() {
         return agreement;
     }
 
-    /** As {@link CrossShardReads#cut}. While a shard is away, it is a cut of shard 0 alone. */
+    /**
+     * Takes a cross-shard snapshot for listing definitions. While a shard is unavailable, it returns a snapshot of
+     * shard 0 alone.
+     */
     Cut cutForDefinitions() throws IOException {
         CompletableFuture<Cut> whole = null;
-        while (agreement.outage() == null || System.nanoTime() - completeAt < AWAY_NANOS) {
+        while (agreement.outage() == null || System.nanoTime() - allAvailableAt < UNAVAILABLE_AFTER_NANOS) {
             whole = whole == null ? start(reads::cut) : whole;
-            if (Task.await(whole.thenApply(cut -> true).completeOnTimeout(false, LOOK_MILLIS, TimeUnit.MILLISECONDS))) {
+            if (Task.await(whole.thenApply(cut -> true).completeOnTimeout(false, POLL_MILLIS, TimeUnit.MILLISECONDS))) {
                 return whole.join();
             }
         }
-        ShardReader.Head head = router.read(0, source -> source.head(ShardReader.NOW, Long.MAX_VALUE));
+        ShardReader.Head head = router.read(0, reader -> reader.head(ShardReader.NOW, Long.MAX_VALUE));
         return Cut.ofFirstShard(head.height(), replicas.count());
     }
 
     /**
-     * The greatest height of a shard at which this member has committed a batch through another member's replica; -1 if
-     * it has not. Its own replicas have applied all that it commits through them.
+     * Returns the greatest height at which this member's coordinator has committed a batch in a shard, or -1 if there
+     * is none. This covers all writes through other members' replicas. Writes through a local replica may be missing,
+     * but that replica has applied them.
      */
     public long committedHeight(int shard) {
         return coordinator.committedHeight(shard);
     }
 
     /**
-     * The largest closed cut of the blocks that this member's replicas have applied. It needs no quorum, so it may lack
-     * writes that other members have acknowledged.
+     * Returns the largest consistent cross-shard snapshot of the blocks that this member's replicas have applied. This
+     * needs no quorum, so the snapshot may lack writes that other members have acknowledged.
      *
      * @param replicas this member's replica of every shard
-     * @param closed an earlier closed cut, which all these replicas have reached. Only later blocks are read
+     * @param closed an earlier consistent snapshot, which all these replicas have reached. Only later blocks are read
      */
     public Cut appliedCut(List<BlockDb> replicas, Cut closed) throws IOException {
         List<ShardReader.Head> heads = new ArrayList<>();
@@ -266,58 +290,61 @@ public final class Shards {
         return CrossShardReads.largestClosedCut(heads, layout());
     }
 
-    /** Reads over several shards. */
+    /** Returns the reader for cross-shard snapshots and queries. */
     public CrossShardReads reads() {
         return reads;
     }
 
-    /** Does something for all shards at once, and returns the results in their order. */
+    /** Runs a call for every shard in parallel, and returns the results in shard order. */
     public <R> List<R> each(Call<Integer, R> call) throws IOException {
         return router.each(router.all(), call);
     }
 
-    /** Runs something that blocks in a thread of its own. */
+    /** Runs a blocking task in a worker thread. */
     public <R extends @Nullable Object> CompletableFuture<R> start(Callable<R> task) {
         return BlockingCalls.start(router.workers(), task);
     }
 
     /**
-     * As {@link BlockDb#writeAsync}, for a batch whose conditions are about keys. No thread waits for a small batch
-     * whose shards this member holds, unless a prepared part is in its way. Shard 0 has the transaction locks for all
-     * keys.
+     * Writes a batch whose conditions are on single keys, asynchronously. It first waits for transaction locks, which
+     * shard 0 manages for the keys of all shards. A small batch on local replicas blocks no thread, unless it conflicts
+     * with a prepared part.
      */
-    CompletableFuture<ShardCommit> write(WriteBatch batch, Executor answers) throws IOException {
+    CompletableFuture<ShardCommit> write(WriteBatch batch, Executor callbackExecutor) throws IOException {
         return first().openDatabase()
                 .transactions()
                 .whenUnlocked(
                         batch,
-                        answers,
+                        callbackExecutor,
                         waited -> waited
                                 ? Task.after(
-                                        confirmPermissions(batch.conditions()), answers, () -> route(batch, answers))
-                                : route(batch, answers));
+                                        confirmPermissions(batch.conditions()),
+                                        callbackExecutor,
+                                        () -> route(batch, callbackExecutor))
+                                : route(batch, callbackExecutor));
     }
 
     /**
-     * Fails with a {@link ConflictException} if an author's permissions have changed. Only shard 0 could check that at
-     * the commit, so without this call a write that has waited for a lock would outlive a revocation by that long.
+     * Rechecks an author's permissions against the current state of shard 0, and fails with a {@link ConflictException}
+     * if they have changed. Other shards cannot check permissions at commit, so a write that waited for a lock could
+     * otherwise commit long after a revocation.
      *
-     * @param conditions those on permissions are checked, all others ignored
+     * @param conditions a batch's conditions, of which only those on permissions are checked
      */
     CompletableFuture<Void> confirmPermissions(List<? extends Condition> conditions) {
         if (conditions.stream().noneMatch(Condition::isOnRights)) {
             return CompletableFuture.completedFuture(null);
         }
         RaftMember first = first();
-        // The thread that applies the Raft log must not go on to write.
+        // Change threads, because the caller goes on to write, which the Raft apply thread must never do.
         return Task.after(first.awaitCurrent(), ForkJoinPool.commonPool(), () -> {
             first.openDatabase().shard().checkPermissions(conditions);
             return CompletableFuture.completedFuture(null);
         });
     }
 
-    /** Writes a batch to its shard, or to several with two-phase commit. */
-    private CompletableFuture<ShardCommit> route(WriteBatch batch, Executor answers) throws IOException {
+    /** Writes a batch directly if it involves one shard, and by two-phase commit otherwise. */
+    private CompletableFuture<ShardCommit> route(WriteBatch batch, Executor callbackExecutor) throws IOException {
         PartitionedBatch partitioned = PartitionedBatch.of(layout(), batch);
         if (!agreement.allows(partitioned)) {
             return start(() -> {
@@ -326,20 +353,20 @@ public final class Shards {
             });
         }
         if (!partitioned.parts().isEmpty()) {
-            return coordinator.writeAsync(partitioned, answers);
+            return coordinator.writeAsync(partitioned, callbackExecutor);
         }
         int home = partitioned.home();
         RaftMember member = replicas.acquire(home);
         if (member == null) {
             return start(() -> coordinator.write(partitioned));
         }
-        // Only shard 0 has the principals.
+        // Only shard 0 stores the principals, so drop the conditions on permissions for any other shard.
         WriteBatch own = home == 0
                 ? batch
                 : batch.withConditions(partitioned.readWriteSet(home).conditions());
         return member.openDatabase()
                 .shard()
-                .writeAsync(own, answers)
+                .writeAsync(own, callbackExecutor)
                 .whenComplete((commit, failure) -> replicas.release(home))
                 .thenApply(commit -> new ShardCommit(home, commit, null))
                 .exceptionallyCompose(failure -> failure.getCause() instanceof LockedException
@@ -347,14 +374,14 @@ public final class Shards {
                         : CompletableFuture.failedFuture(failure));
     }
 
-    /** Whether an author has used a request id for a batch with this home. */
+    /** Returns whether an author has used a request id for a batch whose home is the given shard. */
     boolean knowsRequest(int home, String author, byte[] requestId) throws IOException {
         return router.step(home, shard -> shard.knowsRequest(author, requestId));
     }
 
     /**
-     * Completes once no committed transaction has yet to write a key into this member's replica, which must be current.
-     * A read of that one key is linearizable afterwards.
+     * Resolves the prepared parts that write a key in the local replica and already have an outcome. The replica must
+     * have caught up with its leader. Once the future completes, a local read of that key is linearizable.
      */
     CompletableFuture<List<Optional<OutcomeEntry>>> awaitWritten(int shard, TableName table, byte[] key)
             throws IOException {
@@ -370,15 +397,16 @@ public final class Shards {
                 : start(() -> replica.resolveIfDecided(parts));
     }
 
-    /** Creates or alters a table, or creates or deletes an index, in all shards. Returns its entry in shard 0. */
+    /** Commits a schema change, such as a new table or index, in all shards. Returns the commit in shard 0. */
     Commit define(List<Operation> definitions, String author) throws IOException {
         return agreement.change(definitions, author);
     }
 
     /**
-     * Begins a transaction. This member's replica of shard 0 must be current, because it knows the tables.
+     * Begins a transaction. This member's replica of shard 0 must have caught up with its leader, because it supplies
+     * the table policies.
      *
-     * @param id as in {@link Transactions#begin(String)}
+     * @param id the transaction id, as for {@link Transactions#begin(String)}
      */
     ShardTransaction begin(String id, String author, boolean readOnly) throws IOException {
         ShardLedger first = first().openDatabase().shard();
@@ -386,23 +414,30 @@ public final class Shards {
                 router, coordinator, agreement, table -> first.table(table).policy(), id, author, readOnly);
     }
 
-    /** The decision to commit a transaction, or null if there is none so far. */
+    /** Returns a transaction's commit record, or null if it has none so far. */
     public @Nullable OutcomeEntry decision(String id) throws IOException {
         return coordinator.decision(id);
     }
 
-    /** As {@link TwoPhaseCoordinator#commitOf}. */
+    /**
+     * Returns an entry that shows a transaction to be committed, or null if there is none so far. Unlike
+     * {@link #decision}, this also works if the commit record was lost in a cluster recovery.
+     */
     @Nullable
     OutcomeEntry commitOf(String id) throws IOException {
         return coordinator.commitOf(id);
     }
 
-    /** Returns once all parts of a transaction with this {@link #decision} have written their entries. */
+    /**
+     * Resolves all parts of a committed transaction, and returns once every participant has applied its writes.
+     *
+     * @param decision the result of {@link #decision}
+     */
     public void complete(String id, OutcomeEntry decision) throws IOException {
         coordinator.complete(id, decision);
     }
 
-    /** Aborts a transaction unless it was committed, and returns how it has ended. All shards must answer. */
+    /** Aborts a transaction unless it has committed, and returns its outcome. All shards must be available. */
     OutcomeEntry settle(String id, String reason) throws IOException {
         return coordinator.settle(id, reason);
     }

@@ -15,23 +15,30 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends steps of two-phase commit to one shard. The steps that arrive during a call share the next one.
+ * Batches the two-phase commit steps that are sent to one shard. Steps that arrive while a call is in flight share the
+ * next call.
  *
- * <p>A shared call waits for no lock, and is not repeated. A step that needs more is
- * {@link StepReply.Deferred deferred}, so it holds up no other step.
+ * <p>A batched call never waits for a lock and is never retried. A step that needs either is
+ * {@link StepReply.Deferred deferred} to a call of its own, so that it delays no other step.
  *
- * <p>Threading: any thread. One worker at a time makes the calls.
+ * <p>Threading: thread-safe. One worker thread at a time makes the calls.
  */
 final class StepBatcher {
     private static final Logger LOG = LoggerFactory.getLogger(StepBatcher.class);
 
-    /** A larger step gains little from sharing, and the others would wait while it is copied and hashed. */
+    /**
+     * The size of the largest step that is batched. A larger one gains little, and would delay the others while it is
+     * copied and hashed.
+     */
     static final int STEP_BYTES_MAX = 32 << 10;
 
-    /** The most bytes that wait, and so the most of one call. */
+    /** The maximum total size of the queued steps, and hence of one call. */
     static final int QUEUE_BYTES_MAX = 512 << 10;
 
-    /** A step that fails later has waited for a leader. Repeating it would make its client wait as long again. */
+    /**
+     * How long after its submission a step with a transient failure is still retried. A later failure means that the
+     * step waited for a leader, and a retry would make the client wait as long again.
+     */
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private final ShardRouter router;
@@ -51,11 +58,12 @@ final class StepBatcher {
             reply.complete(new StepReply.Deferred());
         }
 
-        void complete(@Nullable StepReply answer, @Nullable Throwable thrown) {
-            Throwable failure =
-                    answer instanceof StepReply.Failed failed ? failed.failure().exception() : thrown;
+        void complete(@Nullable StepReply response, @Nullable Throwable thrown) {
+            Throwable failure = response instanceof StepReply.Failed failed
+                    ? failed.failure().exception()
+                    : thrown;
             if (failure == null) {
-                reply.complete(answer);
+                reply.complete(response);
             } else if (isTransient(Task.cause(failure)) && System.nanoTime() - begin < RETRY_NANOS) {
                 defer();
             } else {
@@ -73,7 +81,10 @@ final class StepBatcher {
         this.shard = shard;
     }
 
-    /** Sends a step, and returns at once. The future fails if the step does. What depends on it must not block. */
+    /**
+     * Queues a step for the next call, without blocking. The future fails if the step does, and its callbacks must not
+     * block.
+     */
     CompletableFuture<StepReply> submit(ShardReadWriteSet step) {
         PendingStep pending = new PendingStep(step, new CompletableFuture<>(), System.nanoTime());
         long bytes = step.estimatedBytes();
@@ -96,7 +107,10 @@ final class StepBatcher {
         return pending.reply;
     }
 
-    /** Empties the queue. If it was empty, the caller must stop sending. */
+    /**
+     * Removes and returns all queued steps. If there are none, the caller must stop sending, because the next
+     * {@link #submit} starts a new sender.
+     */
     private synchronized List<PendingStep> take() {
         List<PendingStep> steps = List.copyOf(queue);
         queue.clear();
@@ -114,7 +128,7 @@ final class StepBatcher {
                     CompletableFuture<?> unused = replies.get(i).whenComplete(steps.get(i)::complete);
                 }
             } catch (IOException | RuntimeException | Error e) {
-                // Members of release 0.3.0 and older refuse this call.
+                // This is expected from releases up to 0.3.0, which lack the batched call.
                 LOG.debug("a shared call to shard {} has failed, so each step gets its own", shard, e);
                 steps.forEach(PendingStep::defer);
                 deferAll();

@@ -4,20 +4,20 @@ import io.blockdb.db.Commit;
 import io.blockdb.proof.CommitRecord;
 import io.blockdb.raft.calls.CallFailure;
 
-/** What became of a step of two-phase commit that was proposed together with others. */
+/** The result of one two-phase commit step in a batched call. */
 sealed interface StepReply {
-    /** The part is open. */
+    /** The participant has prepared its part of the transaction. */
     record Prepared(CommitRecord.Part part) implements StepReply {}
 
-    /** The transaction is committed. */
+    /** The home shard has committed the transaction. */
     record Decided(Commit commit) implements StepReply {}
 
-    /** The shard will end the part with its next write. */
+    /** The participant has queued the resolution of its part for its next block. */
     record Queued() implements StepReply {}
 
-    /** The step needs a call of its own, which may wait. It may have taken effect already. */
+    /** The step must be sent again in a call of its own, which may wait for locks. It may already have taken effect. */
     record Deferred() implements StepReply {}
 
-    /** The step has failed on another member. */
+    /** The step failed on another member. */
     record Failed(CallFailure failure) implements StepReply {}
 }

@@ -41,25 +41,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Commits transactions over several shards in two phases. Any member coordinates the transactions of its own clients.
- * It stores nothing: if it stops, {@link InDoubtResolver} ends what it has left open.
+ * The coordinator of two-phase commit, which the package comment describes. Each member coordinates its own clients'
+ * transactions. The coordinator keeps no durable state: if it stops, {@link InDoubtResolver} resolves the parts that it
+ * left prepared.
  *
- * <p>Transactions share their calls and rounds through {@link StepBatcher}s. Only a deferred step and a failure need a
- * thread.
+ * <p>Concurrent transactions share calls and Raft rounds through {@link StepBatcher}s. A transaction occupies a thread
+ * only if a step is deferred or fails.
  *
- * <p>A transaction waits for the throttles of its shards before it locks anything. A step that waited for one would
- * keep the other parts open, and {@link InDoubtResolver} would abort them.
+ * <p>A transaction passes the write throttles of all its shards before it locks anything. If a step were throttled
+ * instead, the other parts would stay prepared until {@link InDoubtResolver} aborted them.
  *
- * <p>Threading: any thread. Methods without a future block. What follows a step runs in the committing thread of a
- * shard, and must not block.
+ * <p>Threading: thread-safe. Methods that return no future may block. The continuation of a step can run in a shard's
+ * commit thread, and must not block.
  */
 final class TwoPhaseCoordinator {
     private static final Logger LOG = LoggerFactory.getLogger(TwoPhaseCoordinator.class);
 
-    /** How long a batch is tried again after it has given way. */
+    /** How long a batch keeps being retried after aborts caused by wait-die or by a timeout. */
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+    private static final long BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
     private static final int DOUBLINGS_MAX = 6;
     private static final int ID_BYTES = 16;
 
@@ -68,16 +69,24 @@ final class TwoPhaseCoordinator {
     private final LongSupplier micros;
     private final SecureRandom random = new SecureRandom();
 
-    /** By shard. The throttle of release 0.4.0 delays these steps, so they have their own queue. */
+    /**
+     * The batchers for prepare steps, by shard. Prepares have their own queue, because release 0.4.0 throttles them and
+     * they must not delay commits.
+     */
     private final Map<Integer, StepBatcher> prepares = new ConcurrentHashMap<>();
 
-    /** By shard: decisions, and the ends of parts. */
+    /** The batchers for commit and resolve steps, by shard. */
     private final Map<Integer, StepBatcher> decisions = new ConcurrentHashMap<>();
 
-    /** By shard: the greatest height at which this coordinator has committed a batch there. */
+    /** The greatest height at which this coordinator has committed a batch, by shard. */
     private final Map<Integer, Long> committedHeights = new ConcurrentHashMap<>();
 
-    /** @param micros the time, which only decides who gives way */
+    /**
+     * Creates the coordinator of one member.
+     *
+     * @param micros the clock, in microseconds since the Unix epoch. It sets wait-die priorities, and never affects
+     *     atomicity
+     */
     TwoPhaseCoordinator(ShardRouter router, String nodeId, LongSupplier micros) {
         this.router = router;
         this.nodeId = nodeId;
@@ -94,7 +103,10 @@ final class TwoPhaseCoordinator {
         return nodeId + "~" + HexFormat.of().formatHex(bytes);
     }
 
-    /** Writes a batch. Each attempt is a transaction of its own, and keeps the age of the first. */
+    /**
+     * Writes a batch, by two-phase commit if it involves several shards. Each retry is a new transaction that keeps the
+     * first attempt's start time, so that wait-die does not starve the batch.
+     */
     ShardCommit write(PartitionedBatch batch) throws IOException {
         if (batch.parts().isEmpty()) {
             Commit commit = router.write(batch.home(), batch.readWriteSet(batch.home()));
@@ -108,34 +120,41 @@ final class TwoPhaseCoordinator {
         return commit;
     }
 
-    /** The greatest height at which this coordinator has committed a batch in a shard; -1 if it has not. */
+    /**
+     * Returns the greatest height at which this coordinator has committed a batch in a shard, or -1 if there is none.
+     */
     long committedHeight(int shard) {
         return committedHeights.getOrDefault(shard, -1L);
     }
 
-    /** As {@link #write}, for a batch over several shards. The future completes in an executor. */
-    CompletableFuture<ShardCommit> writeAsync(PartitionedBatch batch, Executor answers) {
+    /**
+     * Writes a batch that involves several shards, without blocking. It retries as {@link #write} does, and completes
+     * the future in the given executor.
+     */
+    CompletableFuture<ShardCommit> writeAsync(PartitionedBatch batch, Executor responses) {
         long age = now();
         CompletableFuture<ShardCommit> written =
                 Task.start(() -> admit(batch)).thenCompose(admitted -> attempts(batch, age));
-        // The caller also gets the true answer if it has shut down its executor.
-        return written.whenCompleteAsync((commit, failure) -> {}, answers).exceptionallyCompose(failure -> written);
+        // If the executor has been shut down, still report the real outcome instead of that rejection.
+        return written.whenCompleteAsync((commit, failure) -> {}, responses).exceptionallyCompose(failure -> written);
     }
 
     /**
-     * Checks the limits of a batch, and completes when the throttle of each shard that it writes to has let it pass.
+     * Checks a batch's size limits, and returns a future that completes once the write throttle of every shard that it
+     * writes to has admitted it.
      */
     private CompletableFuture<Void> admit(PartitionedBatch partitioned) {
         partitioned.checkLimits();
-        List<CompletableFuture<Void>> turns = new ArrayList<>();
+        List<CompletableFuture<Void>> admissions = new ArrayList<>();
         for (int shard : partitioned.shards()) {
             ShardReadWriteSet readWriteSet = partitioned.readWriteSet(shard);
             if (readWriteSet.hasClientData()) {
-                turns.add(Task.start(() -> router.admit(shard, readWriteSet.estimatedBytes())));
+                admissions.add(Task.start(() -> router.admit(shard, readWriteSet.estimatedBytes())));
             }
         }
-        // Members of release 0.4.0 and older refuse this call. If a shard has failed, its step will say so.
-        return CompletableFuture.allOf(turns.toArray(CompletableFuture<?>[]::new))
+        // Ignore failures. Releases up to 0.4.0 lack this call, and an unavailable shard will fail the next step
+        // anyway.
+        return CompletableFuture.allOf(admissions.toArray(CompletableFuture<?>[]::new))
                 .exceptionally(failure -> null);
     }
 
@@ -148,7 +167,8 @@ final class TwoPhaseCoordinator {
     }
 
     /**
-     * Goes on after a refused attempt. The next ones share no calls, because they will probably have to wait for locks.
+     * Handles a rejected first attempt. After a lock conflict or a timeout, it retries with randomised exponential
+     * backoff. Retries are not batched, because they will probably have to wait for locks.
      */
     private ShardCommit retry(PartitionedBatch batch, long age, long begin, RefusedException first) throws IOException {
         RefusedException refusal = first;
@@ -160,21 +180,23 @@ final class TwoPhaseCoordinator {
                         null, "the batch was tried " + (attempt + 1) + " times: " + refusal.getMessage());
             }
             LockSupport.parkNanos(
-                    ThreadLocalRandom.current().nextLong(PAUSE_NANOS << Math.min(attempt, DOUBLINGS_MAX)));
+                    ThreadLocalRandom.current().nextLong(BACKOFF_NANOS << Math.min(attempt, DOUBLINGS_MAX)));
             try {
                 return Task.await(attempt(newId(), age, batch, false));
             } catch (RefusedException e) {
                 refusal = e;
             }
         }
-        return repeated(batch, refusal);
+        return deduplicate(batch, refusal);
     }
 
     /**
-     * Makes one attempt, and returns as soon as the home has decided.
+     * Makes one attempt to commit a transaction, and returns at the commit point. The participants are resolved in the
+     * background.
      *
-     * @throws OutcomeUnknownException if the home does not say what it has decided. After any other failure the
-     *     transaction will never be committed
+     * @param age when the transaction began, in microseconds since the Unix epoch
+     * @throws OutcomeUnknownException if the outcome cannot be obtained from the home shard. After any other failure,
+     *     the transaction will never commit
      */
     ShardCommit commit(String id, long age, PartitionedBatch partitioned) throws IOException {
         Task.await(admit(partitioned));
@@ -182,10 +204,10 @@ final class TwoPhaseCoordinator {
     }
 
     /**
-     * Makes one attempt, which commits only if a condition holds while all parts are locked. Other transactions give
-     * way to it.
+     * Makes one attempt that commits only if a condition holds once all participants have prepared. The transaction has
+     * start time 0, so it wins wait-die conflicts against ordinary transactions.
      *
-     * @return whether it has committed. The parts have then ended, as far as their shards answer
+     * @return whether it committed. If so, the parts in all reachable shards have been resolved
      */
     boolean commitIf(String id, PartitionedBatch partitioned, Task<Boolean> condition) throws IOException {
         Operation.Prepare step = new Operation.Prepare(id, router.layout().ledger(partitioned.home()), 0);
@@ -205,11 +227,11 @@ final class TwoPhaseCoordinator {
         return holds;
     }
 
-    private CompletableFuture<ShardCommit> attempt(String id, long age, PartitionedBatch partitioned, boolean shared)
+    private CompletableFuture<ShardCommit> attempt(String id, long age, PartitionedBatch partitioned, boolean batched)
             throws IOException {
         int home = partitioned.home();
-        return prepare(partitioned, new Operation.Prepare(id, router.layout().ledger(home), age), shared)
-                .thenCompose(parts -> decide(partitioned, new Operation.Decide(id, parts), age, shared))
+        return prepare(partitioned, new Operation.Prepare(id, router.layout().ledger(home), age), batched)
+                .thenCompose(parts -> decide(partitioned, new Operation.Decide(id, parts), age, batched))
                 .thenApply(commit -> {
                     resolveAsync(
                             new Operation.EndPart(id, commit.sequence() + commit.entries() - 1), partitioned.parts());
@@ -217,8 +239,8 @@ final class TwoPhaseCoordinator {
                 });
     }
 
-    private CompletableFuture<StepReply> submit(int shard, ShardReadWriteSet step, boolean shared) {
-        if (!shared) {
+    private CompletableFuture<StepReply> submit(int shard, ShardReadWriteSet step, boolean batched) {
+        if (!batched) {
             return CompletableFuture.completedFuture(new StepReply.Deferred());
         }
         return (step.step() instanceof Operation.Prepare ? prepares : decisions)
@@ -231,27 +253,28 @@ final class TwoPhaseCoordinator {
     }
 
     private CompletableFuture<Commit> decide(
-            PartitionedBatch partitioned, Operation.Decide step, long age, boolean shared) {
+            PartitionedBatch partitioned, Operation.Decide step, long age, boolean batched) {
         int home = partitioned.home();
         ShardReadWriteSet readWriteSet = partitioned.readWriteSet(home);
-        CompletableFuture<Commit> answer = submit(home, readWriteSet.endingWith(step), shared)
+        CompletableFuture<Commit> response = submit(home, readWriteSet.endingWith(step), batched)
                 .thenCompose(reply -> reply instanceof StepReply.Decided decided
                         ? CompletableFuture.completedFuture(decided.commit())
                         : inWorker(() -> router.step(home, shard -> shard.decide(readWriteSet, step, age))));
-        return answer.exceptionallyCompose(failure -> inWorker(
-                                () -> commitOrAbort(partitioned, step.transaction(), answer))
-                        // A server that is stopping has no worker to ask the home.
+        return response.exceptionallyCompose(failure -> inWorker(
+                                () -> commitOrAbort(partitioned, step.transaction(), response))
+                        // A stopping server has no worker with which to query the home, so the outcome is unknown.
                         .exceptionallyCompose(e -> CompletableFuture.failedFuture(
                                 e instanceof NotServedException ? unknown(home, step.transaction(), e) : e)))
                 .thenApply(commit -> recordCommit(home, commit));
     }
 
-    private Commit commitOrAbort(PartitionedBatch partitioned, String id, CompletableFuture<Commit> answer)
+    private Commit commitOrAbort(PartitionedBatch partitioned, String id, CompletableFuture<Commit> response)
             throws IOException {
         try {
-            return Task.await(answer);
+            return Task.await(response);
         } catch (IOException | RuntimeException e) {
-            // Even after a refusal, an earlier copy of the call may be on its way. Only an entry in the home ends that.
+            // Even after a rejection, an earlier copy of the commit request may be in flight. Only an outcome recorded
+            // at the home fences it.
             OutcomeEntry outcomeEntry = abort(partitioned.home(), id);
             if (!outcomeEntry.outcome().committed()) {
                 release(id, partitioned.parts());
@@ -261,34 +284,41 @@ final class TwoPhaseCoordinator {
         }
     }
 
-    /** Opens all parts, or none. Nothing was sent to the home yet, so a failure needs no entry there. */
+    /**
+     * Prepares all participants in parallel. If any fails, it aborts the prepared ones. The home has received no commit
+     * request yet, so the abort need not be recorded there.
+     */
     private CompletableFuture<List<CommitRecord.Part>> prepare(
-            PartitionedBatch partitioned, Operation.Prepare step, boolean shared) {
-        List<CompletableFuture<CommitRecord.Part>> answers = new ArrayList<>();
+            PartitionedBatch partitioned, Operation.Prepare step, boolean batched) {
+        List<CompletableFuture<CommitRecord.Part>> responses = new ArrayList<>();
         for (int shard : partitioned.parts()) {
             ShardReadWriteSet readWriteSet = partitioned.readWriteSet(shard);
-            answers.add(submit(shard, readWriteSet.endingWith(step), shared)
+            responses.add(submit(shard, readWriteSet.endingWith(step), batched)
                     .thenCompose(reply -> reply instanceof StepReply.Prepared prepared
                             ? CompletableFuture.completedFuture(prepared.part())
                             : inWorker(() -> router.step(shard, each -> each.prepare(readWriteSet, step)))));
         }
-        return CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new))
-                .thenApply(all -> answers.stream().map(CompletableFuture::join).toList())
+        return CompletableFuture.allOf(responses.toArray(CompletableFuture<?>[]::new))
+                .thenApply(
+                        all -> responses.stream().map(CompletableFuture::join).toList())
                 .exceptionallyCompose(failure -> inWorker(() -> {
-                    throw releaseAfterFailure(partitioned, step.transaction(), answers);
+                    throw releaseAfterFailure(partitioned, step.transaction(), responses);
                 }));
     }
 
-    /** Ends the parts that were opened, and reports the others as {@link #failure} does. */
+    /**
+     * Aborts the parts that were prepared, and throws or returns the other participants' failure as {@link #failure}
+     * does.
+     */
     private IOException releaseAfterFailure(
-            PartitionedBatch partitioned, String id, List<CompletableFuture<CommitRecord.Part>> answers)
+            PartitionedBatch partitioned, String id, List<CompletableFuture<CommitRecord.Part>> responses)
             throws IOException {
         List<Integer> shards = partitioned.parts();
         Map<Integer, CommitRecord.Part> parts = new LinkedHashMap<>();
         Map<Integer, Exception> failures = new LinkedHashMap<>();
         for (int i = 0; i < shards.size(); i++) {
             try {
-                parts.put(shards.get(i), Task.await(answers.get(i)));
+                parts.put(shards.get(i), Task.await(responses.get(i)));
             } catch (IOException | RuntimeException e) {
                 failures.put(shards.get(i), e);
             }
@@ -297,7 +327,10 @@ final class TwoPhaseCoordinator {
         return failure(partitioned, failures);
     }
 
-    /** Throws the refusal of an attempt that will never be committed, or returns its other failure. */
+    /**
+     * Converts the shards' failures in an attempt that will never commit into one exception. Rejections and other
+     * unchecked exceptions are thrown, and an I/O failure is returned.
+     */
     private static IOException failure(PartitionedBatch partitioned, Map<Integer, Exception> failures) {
         Map<Integer, RefusedException> refusals = new LinkedHashMap<>();
         failures.forEach((shard, failure) -> {
@@ -337,18 +370,22 @@ final class TwoPhaseCoordinator {
     }
 
     /**
-     * Ends the parts of a transaction that will never be committed. Waits, so that the next attempt does not meet them.
+     * Aborts the prepared parts of a transaction that will never commit. It blocks, so that the next attempt does not
+     * conflict with their locks.
      */
     private void release(String id, List<Integer> shards) throws IOException {
         resolveNow(new Operation.EndPart(id, Operation.EndPart.ABORTED), shards);
     }
 
-    /** Ends parts as far as their shards answer. */
+    /**
+     * Resolves a transaction's parts in the given shards, and waits for that. Failures are ignored, because
+     * {@link InDoubtResolver} resolves what remains.
+     */
     void resolveNow(Operation.EndPart step, List<Integer> shards) throws IOException {
         router.each(shards, shard -> tryToResolve(shard, step, true));
     }
 
-    /** As {@link #resolveNow}, but returns at once. */
+    /** Resolves a transaction's parts in the given shards in the background, ignoring failures. */
     void resolveAsync(Operation.EndPart step, List<Integer> shards) {
         boolean commits = step.decision() != Operation.EndPart.ABORTED;
         for (int shard : shards) {
@@ -375,7 +412,7 @@ final class TwoPhaseCoordinator {
         });
     }
 
-    /** Returns once all parts of a committed transaction have written their entries. */
+    /** Resolves all parts of a committed transaction, and returns once every participant has applied its writes. */
     void complete(String id, OutcomeEntry decided) throws IOException {
         ShardLayout layout = router.layout();
         List<Integer> shards = Objects.requireNonNull(decided.decision()).parts().stream()
@@ -385,9 +422,11 @@ final class TwoPhaseCoordinator {
     }
 
     /**
-     * The answer to a refused batch: that of an earlier transaction if the batch repeats it, and otherwise the refusal.
+     * Deduplicates a rejected batch. If the batch is a retry of a committed transaction, this returns that
+     * transaction's commit. Otherwise it throws the rejection, or a request conflict if another batch has used the
+     * request id.
      */
-    private ShardCommit repeated(PartitionedBatch batch, RefusedException refusal) throws IOException {
+    private ShardCommit deduplicate(PartitionedBatch batch, RefusedException refusal) throws IOException {
         int home = batch.home();
         ShardReadWriteSet readWriteSet = batch.readWriteSet(home);
         byte[] requestId = readWriteSet.requestId();
@@ -438,9 +477,12 @@ final class TwoPhaseCoordinator {
                                         .size());
     }
 
-    /** Without a request id, the same put into a versioned table is a new write. */
+    /**
+     * Returns whether a batch has only puts into write-once tables. Only such a batch is recognised as a retry without
+     * a request id, because repeating a put into a versioned table is a new write.
+     */
     private boolean isWriteOnce(PartitionedBatch batch) throws IOException {
-        Set<TableName> versioned = router.read(0, source -> source.tables(false, null)).stream()
+        Set<TableName> versioned = router.read(0, reader -> reader.tables(false, null)).stream()
                 .map(CrossShardReads.Table::info)
                 .filter(table -> table.policy() == TablePolicy.VERSIONED)
                 .map(TableInfo::name)
@@ -451,8 +493,8 @@ final class TwoPhaseCoordinator {
     }
 
     /**
-     * The decision to commit a transaction, or null if there is none so far. The id does not name the home, so all
-     * shards are asked.
+     * Returns a transaction's commit record, or null if it has none so far. The id does not identify the home, so all
+     * shards are queried.
      */
     @Nullable
     OutcomeEntry decision(String id) throws IOException {
@@ -464,41 +506,47 @@ final class TwoPhaseCoordinator {
     }
 
     /**
-     * The entry which shows that a transaction was committed, or null if there is none so far. That is its decision. If
-     * a recovery has lost the decision, it is the end of a part that was written.
+     * Returns an entry that shows a transaction to be committed, or null if there is none so far. This is normally the
+     * commit record. If a cluster recovery has lost that, it is the outcome entry of a participant that applied its
+     * writes.
      */
     @Nullable
     OutcomeEntry commitOf(String id) throws IOException {
         return commitAmong(outcomes(id), id);
     }
 
-    private @Nullable OutcomeEntry commitAmong(List<Optional<OutcomeEntry>> endings, String id) throws IOException {
-        OutcomeEntry decided = committed(endings);
-        OutcomeEntry written = endings.stream()
+    private @Nullable OutcomeEntry commitAmong(List<Optional<OutcomeEntry>> outcomeEntries, String id)
+            throws IOException {
+        OutcomeEntry decided = committed(outcomeEntries);
+        OutcomeEntry written = outcomeEntries.stream()
                 .flatMap(Optional::stream)
-                .filter(ending -> ending.outcome().committed())
+                .filter(outcomeEntry -> outcomeEntry.outcome().committed())
                 .findFirst()
                 .orElse(null);
-        // The home may have answered just before it decided.
+        // A participant committed but no commit record was seen. Query again: the home may have responded just before
+        // the commit.
         return decided != null || written == null ? decided : Objects.requireNonNullElse(decision(id), written);
     }
 
-    /** Aborts a transaction in every shard that may be its home, unless it was committed. Returns how it has ended. */
+    /**
+     * Aborts a transaction unless it has committed, and returns its outcome. The abort is recorded in every shard that
+     * could be the transaction's home.
+     */
     OutcomeEntry settle(String id, String reason) throws IOException {
         OutcomeEntry decided = commitOf(id);
         if (decided != null) {
             return decided;
         }
-        List<Optional<OutcomeEntry>> endings =
+        List<Optional<OutcomeEntry>> outcomeEntries =
                 router.each(router.all(), shard -> router.step(shard, each -> each.abort(id, reason)));
-        decided = commitAmong(endings, id);
+        decided = commitAmong(outcomeEntries, id);
         return decided != null
                 ? decided
-                : endings.stream().flatMap(Optional::stream).findFirst().orElseThrow();
+                : outcomeEntries.stream().flatMap(Optional::stream).findFirst().orElseThrow();
     }
 
-    private static @Nullable OutcomeEntry committed(List<Optional<OutcomeEntry>> endings) {
-        return endings.stream()
+    private static @Nullable OutcomeEntry committed(List<Optional<OutcomeEntry>> outcomeEntries) {
+        return outcomeEntries.stream()
                 .flatMap(Optional::stream)
                 .filter(outcomeEntry -> outcomeEntry.decision() != null)
                 .findAny()

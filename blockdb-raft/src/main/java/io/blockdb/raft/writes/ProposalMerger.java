@@ -18,28 +18,39 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Merges the proposals of several members into one round of Raft, on the leader. A round costs as much as many writes.
+ * Merges the proposals of several members into one Raft log entry, on the leader. A Raft round costs as much CPU time
+ * as many writes.
  *
- * <p>A proposal waits while a round is under way. Then it waits for the busy members of that round, at most as long as
- * the round took. Otherwise the members would take turns, and never all meet. A member is busy if it has several
- * writers, and came back within that time before. A member that writes alone never waits.
+ * <p>A proposal waits while a round is in flight. It then waits for the next proposals of that round's <i>busy</i>
+ * members, for at most the round's duration or {@link GroupLinger#NANOS_MAX}, whichever is shorter. Otherwise the
+ * members would alternate, and never all share a round. A member is busy if its proposal has several batches and
+ * arrived within that time after its previous round. A member never waits if no other member writes.
  *
- * <p>Only speed depends on these times. Each proposal goes to the log once, and its proposer gets the log's answer.
+ * <p>These delays affect only performance. Each proposal is submitted to the log once, and its proposer gets the result
+ * of that submission.
  *
- * <p>Threading: any thread. No lock is held while a proposal is appended.
+ * <p>Threading: thread-safe. No lock is held while appending to the log.
  */
 public final class ProposalMerger {
-    /** A round that takes longer holds up no other. It may never end, because the lead may be lost. */
+    /**
+     * How long a round in flight may delay the next one. The limit is needed because a round never ends if leadership
+     * is lost.
+     */
     static final long ROUND_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(20);
 
-    /** The Raft log of this member. */
+    /** Appends entries to this member's Raft log. */
     @FunctionalInterface
     public interface Log {
-        /** @param followers the ids in Raft of the members that wait for the commit */
+        /**
+         * Submits one entry to Raft, without waiting for its commit.
+         *
+         * @param followers the Raft ids of the followers whose proposals the entry contains, and which wait for its
+         *     commit
+         */
         SubmitOutcome append(List<String> followers, byte[] proposal);
     }
 
-    /** Runs a task after some time, in a thread that may wait. */
+    /** Runs a task after a delay, in a thread that may block. */
     @FunctionalInterface
     public interface Timer {
         void schedule(long nanos, Runnable task);
@@ -56,24 +67,24 @@ public final class ProposalMerger {
     private final Timer timer;
     private final LongSupplier nanoTime;
 
-    // This object's lock guards the rest.
+    // The following fields are guarded by this object's monitor.
     private final List<Submission> waiting = new ArrayList<>();
 
-    /** The proposers of recent rounds, and until when each must come back to count as busy. */
-    private final Map<Long, Long> dueBack = new HashMap<>();
+    /** For each proposer of a recent round, the time by which its next proposal must arrive for it to count as busy. */
+    private final Map<Long, Long> returnDeadlines = new HashMap<>();
 
-    /** The busy proposers of the last round that have not come back yet. */
+    /** The busy proposers of the last round whose next proposal has not arrived yet. */
     private final List<Long> expected = new ArrayList<>();
 
-    /** The proposals of the round that is under way. */
+    /** The headers of the proposals in the round in flight, or empty if there is none. */
     private List<ProposalHeader> round = List.of();
 
     private long begunAt;
 
-    /** When the next round begins at the latest. */
+    /** The latest time at which the next round begins, on the {@link #nanoTime} clock. */
     private long deadline;
 
-    /** When the timer will call, the earliest time first. */
+    /** The times of the scheduled timer callbacks, earliest first. */
     private final Deque<Long> wakeAt = new ArrayDeque<>();
 
     public ProposalMerger(Log log, Timer timer, LongSupplier nanoTime) {
@@ -83,9 +94,10 @@ public final class ProposalMerger {
     }
 
     /**
-     * Appends a proposal now or soon. If the future fails, the proposal may be in the log.
+     * Appends a proposal to the Raft log, at once or merged with others after a short delay. If the future fails, the
+     * proposal may still be in the log.
      *
-     * @param follower the id in Raft of the member that has sent it; null for this member
+     * @param follower the Raft id of the member that sent the proposal, or null for this member
      */
     public CompletableFuture<SubmitOutcome> submit(@Nullable String follower, byte[] proposal) {
         if (ProposalHeader.share(proposal) >= Replication.WHOLE_BLOCK) {
@@ -98,19 +110,22 @@ public final class ProposalMerger {
         } catch (IOException unreadable) {
             return CompletableFuture.completedFuture(SubmitOutcome.NOT_APPENDED);
         }
-        CompletableFuture<SubmitOutcome> answer = new CompletableFuture<>();
+        CompletableFuture<SubmitOutcome> result = new CompletableFuture<>();
         synchronized (this) {
             Long proposer = header.proposer();
-            Long due = dueBack.remove(proposer);
+            Long due = returnDeadlines.remove(proposer);
             expected.remove(proposer);
             boolean busy = due != null && nanoTime.getAsLong() - due < 0 && ProposalHeader.hasSeveralBatches(proposal);
-            waiting.add(new Submission(follower, proposal, header, busy, answer));
+            waiting.add(new Submission(follower, proposal, header, busy, result));
         }
         appendDue();
-        return answer;
+        return result;
     }
 
-    /** This member has applied a proposal, or never will. Does not wait. */
+    /**
+     * Reports that this member has applied a proposal, or never will. If it is the first proposal of the round in
+     * flight, that round ends. Does not block.
+     */
     public synchronized void ended(long proposer, long number) {
         if (round.isEmpty()
                 || round.get(0).proposer() != proposer
@@ -119,15 +134,15 @@ public final class ProposalMerger {
         }
         long now = nanoTime.getAsLong();
         deadline = now + Math.min(now - begunAt, GroupLinger.NANOS_MAX);
-        round.forEach(header -> dueBack.replace(header.proposer(), deadline));
+        round.forEach(header -> returnDeadlines.replace(header.proposer(), deadline));
         round = List.of();
         if (!waiting.isEmpty()) {
-            wake(expected.isEmpty() ? now : deadline, now);
+            scheduleWakeUp(expected.isEmpty() ? now : deadline, now);
         }
     }
 
-    /** Has the timer call at a time, unless it calls sooner anyway. */
-    private void wake(long time, long now) {
+    /** Schedules a call of {@link #appendDue} at a time, unless one is already scheduled no later. */
+    private void scheduleWakeUp(long time, long now) {
         if (wakeAt.isEmpty() || time - wakeAt.getFirst() < 0) {
             wakeAt.addFirst(time);
             timer.schedule(time - now, () -> {
@@ -139,26 +154,26 @@ public final class ProposalMerger {
         }
     }
 
-    /** Takes the proposals of the next round, if it is due. */
+    /** Begins the next round if it is due, and returns its proposals. Otherwise returns an empty list. */
     private synchronized List<Submission> beginRound() {
         long now = nanoTime.getAsLong();
         if (waiting.isEmpty()) {
             return List.of();
         }
         if (!(round.isEmpty() && expected.isEmpty()) && now - deadline < 0) {
-            wake(deadline, now);
+            scheduleWakeUp(deadline, now);
             return List.of();
         }
         List<Submission> taken = List.copyOf(waiting);
         waiting.clear();
         expected.clear();
-        dueBack.values().removeIf(due -> now - due >= 0);
+        returnDeadlines.values().removeIf(due -> now - due >= 0);
         begunAt = now;
         deadline = now + ROUND_NANOS_MAX;
         round = new ArrayList<>();
         for (Submission each : taken) {
             round.add(each.header);
-            dueBack.put(each.header.proposer(), deadline);
+            returnDeadlines.put(each.header.proposer(), deadline);
             if (each.busy) {
                 expected.add(each.header.proposer());
             }
@@ -167,8 +182,8 @@ public final class ProposalMerger {
     }
 
     /**
-     * Appends the next round in as few entries as the limits of a block allow. Proposals for different terms stay
-     * apart.
+     * Appends the proposals of the next round, if it is due, in as few entries as the block limits allow. Proposals of
+     * different terms are never merged.
      */
     private void appendDue() {
         List<Submission> due = beginRound();

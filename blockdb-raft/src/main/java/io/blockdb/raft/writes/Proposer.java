@@ -38,75 +38,84 @@ import org.apache.ratis.protocol.RaftPeer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Has the cluster commit what this member's clients write.
+ * Submits this member's writes to the Raft leader, and tracks them until they are applied locally.
  *
- * <p>A proposal names the term for which it was made, and is void in any other. So a member knows what became of its
- * proposals when it applies an entry of a later term: what was not applied by then never will be, and is proposed again
- * under a new number. Only a broken connection to a leader that stays, or the end of this process, leaves an outcome
- * unknown.
+ * <p>Each proposal carries the term in which it was submitted, and state machines ignore it if it is logged in another
+ * term. Once an entry of a later term is applied, a pending proposal can no longer take effect, and is safe to resubmit
+ * under a new number. The outcome remains unknown if the proposal times out, sending it throws, or this member stops,
+ * fails or skips log entries.
  *
- * <p>A proposal is answered once this member has applied it, so a client that stays with one member reads its own
+ * <p>A proposal completes only after this member has applied it, so a client that stays with one member reads its own
  * writes.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class Proposer implements Replication {
-    /** How long a write waits for a leader, and for its outcome. */
-    private static final long PATIENCE_MILLIS = 10_000;
+    /** How long a proposal may take in total, including the wait for a leader and any resubmissions. */
+    private static final long PROPOSAL_TIMEOUT_MILLIS = 10_000;
 
     private static final long RETRY_MILLIS = 10;
 
-    /** A larger proposal is worth a round of its own, and is not merged with others. */
+    /**
+     * The size of the largest proposal that the leader may merge with others. A larger one justifies its own Raft
+     * round.
+     */
     private static final int MERGED_BYTES_MAX = 32 << 10;
 
     /**
-     * The writers of a larger group are not waited for. It is faster to take their next writes while another round
-     * runs.
+     * The most operations that a group may have for the next group to linger for its writers. After a larger group, it
+     * is faster to collect their next writes while another round runs.
      */
     private static final int AWAITED_OPERATIONS_MAX = 64;
 
     private final ReplicationGroup group;
     private final MemberChannels channels;
     private final ProposalMerger merger;
-    private final Supplier<String> refusal;
+    private final Supplier<String> pauseReason;
     private final RulesVersionGate gate;
     private final DivergenceDetector divergenceDetector;
     private final MemberKeys keys;
     private final MemberThreads threads;
     private final DistributedLocks locks;
+    /** A random id of this proposer, by which it recognises its own proposals in the Raft log. */
     private final long process = ThreadLocalRandom.current().nextLong();
+
     private final GroupLinger linger = new GroupLinger(System::nanoTime);
     private final AtomicLong numbers = new AtomicLong();
     private final Map<Long, InFlightProposal> pending = new ConcurrentHashMap<>();
     /**
-     * One group is under way at a time. What is written meanwhile becomes the next one. A round of Raft costs much more
-     * processor time than a write, so few large groups are faster than many small ones that overlap.
+     * Limits this member to one group of writes in flight. Writes that arrive meanwhile form the next group (group
+     * commit). A Raft round costs much more CPU time than a write, so a few large groups are faster than many small,
+     * overlapping ones.
      */
-    private final Semaphore room = new Semaphore(1);
+    private final Semaphore inFlightPermit = new Semaphore(1);
 
-    /** Whether the last group had several batches. A writer that is alone never waits for a turn. */
-    private volatile boolean crowded;
+    /**
+     * Whether the last group had several batches. Only then does this shard wait for its turn among the member's
+     * shards, so a single writer is never delayed.
+     */
+    private volatile boolean hadSeveralBatches;
 
-    /** Ends this shard's last {@link MemberThreads#awaitTurn turn}. */
+    /** The action that ends this shard's most recent {@link MemberThreads#awaitTurn turn}. */
     private volatile Runnable turn = () -> {};
 
-    /** The newest term of which an entry was applied here. */
-    private volatile long termReached;
+    /** The highest term of which this member has applied an entry. */
+    private volatile long appliedTerm;
 
-    /** When this member last knew a leader. */
-    private volatile long ledAt = System.nanoTime();
+    /** The {@link System#nanoTime} at which this member last knew of a leader. */
+    private volatile long leaderSeenAt = System.nanoTime();
 
     private volatile boolean closed;
 
-    /** Why this member takes no writes; null: it does. */
-    private volatile @Nullable Throwable obstacle;
+    /** Why this member rejects writes, or null if it accepts them. */
+    private volatile @Nullable Throwable rejectionCause;
 
-    /** A proposal that is not answered. */
+    /** A proposal whose outcome is not known yet. It is reused for each resubmission. */
     private static final class InFlightProposal {
         final List<Batch> batches;
         final int share;
         final CompletableFuture<List<Outcome>> answer = new CompletableFuture<>();
-        final long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(PATIENCE_MILLIS);
+        final long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(PROPOSAL_TIMEOUT_MILLIS);
         volatile long term;
 
         InFlightProposal(List<Batch> batches, int share) {
@@ -119,12 +128,17 @@ public final class Proposer implements Replication {
         }
     }
 
-    /** @param refusal why this member takes no writes for the time being; empty if it does */
+    /**
+     * Creates the proposer of one replica.
+     *
+     * @param pauseReason supplies the reason why this member temporarily rejects writes, or an empty string if it
+     *     accepts them
+     */
     public Proposer(
             ReplicationGroup group,
             MemberChannels channels,
             ProposalMerger merger,
-            Supplier<String> refusal,
+            Supplier<String> pauseReason,
             RulesVersionGate gate,
             DivergenceDetector divergenceDetector,
             MemberKeys keys,
@@ -133,7 +147,7 @@ public final class Proposer implements Replication {
         this.group = group;
         this.channels = channels;
         this.merger = merger;
-        this.refusal = refusal;
+        this.pauseReason = pauseReason;
         this.gate = gate;
         this.divergenceDetector = divergenceDetector;
         this.keys = keys;
@@ -146,13 +160,16 @@ public final class Proposer implements Replication {
         linger.batchArrived();
     }
 
-    /** Only one thread hands over groups, so the room that it has seen is still there when it does. */
+    /**
+     * Blocks until the next group may be proposed: the previous group has completed, the linger has ended, and it is
+     * this shard's turn. The permit need not be kept, because only one thread at a time proposes groups.
+     */
     @Override
     public void awaitRoom() {
-        room.acquireUninterruptibly();
-        room.release();
+        inFlightPermit.acquireUninterruptibly();
+        inFlightPermit.release();
         linger.await();
-        if (crowded) {
+        if (hadSeveralBatches) {
             turn = threads.awaitTurn();
         }
     }
@@ -164,39 +181,42 @@ public final class Proposer implements Replication {
 
     @Override
     public CompletableFuture<List<Outcome>> replicate(List<Batch> batches, int ownShare) {
-        // Members whose shards take turns rarely propose for the same shard together, so waiting for that would only
-        // cost time.
+        // If shards take turns, members rarely propose for the same shard at once. Waiting to merge would only add
+        // latency, so claim a whole block.
         int share = threads.takesTurns() ? WHOLE_BLOCK : ownShare;
-        List<Batch> understood;
+        List<Batch> compatible;
         try {
-            understood = gate.pass(batches);
+            compatible = gate.pass(batches);
         } catch (IOException e) {
             return CompletableFuture.failedFuture(e);
         }
-        room.acquireUninterruptibly();
-        crowded = batches.size() > 1;
+        inFlightPermit.acquireUninterruptibly();
+        hadSeveralBatches = batches.size() > 1;
         Runnable endTurn = turn;
         int operations =
                 batches.stream().mapToInt(batch -> batch.operations().size()).sum();
         int awaited = share < WHOLE_BLOCK / 2 && operations <= AWAITED_OPERATIONS_MAX ? batches.size() : 0;
         long begun = System.nanoTime();
-        return propose(understood, share).whenComplete((applied, failure) -> {
+        return propose(compatible, share).whenComplete((applied, failure) -> {
             linger.answering(awaited, System.nanoTime() - begun);
             endTurn.run();
-            room.release();
+            inFlightPermit.release();
         });
     }
 
-    /** Appends an entry without writes, and completes once this member has applied it. Returns at once. */
+    /**
+     * Proposes an entry without writes, and returns a future that completes once this member has applied it. Does not
+     * block.
+     */
     public CompletableFuture<Void> proposeNothing() {
         InFlightProposal proposal = new InFlightProposal(List.of(), WHOLE_BLOCK);
         sendAfter(proposal, 0);
         return proposal.answer.thenApply(applied -> null);
     }
 
-    /** Whether this member takes no writes now. */
+    /** Returns whether this proposer is closed or has been told to {@link #refuse} writes. */
     public boolean refuses() {
-        return closed || obstacle != null;
+        return closed || rejectionCause != null;
     }
 
     private CompletableFuture<List<Outcome>> propose(List<Batch> batches, int share) {
@@ -205,7 +225,10 @@ public final class Proposer implements Replication {
         return proposal.answer;
     }
 
-    /** Answers the proposal if sending throws, as Ratis does while it closes. Otherwise no later one would be sent. */
+    /**
+     * Sends a proposal, and fails it if sending throws, as Ratis does while closing. An uncompleted proposal would keep
+     * the in-flight permit and block all later ones.
+     */
     private void send(InFlightProposal proposal) {
         try {
             trySend(proposal);
@@ -227,13 +250,13 @@ public final class Proposer implements Replication {
             proposal.answer.completeExceptionally(new ReadOnlyException("this server is stopping", null));
             return;
         }
-        Throwable reason = obstacle;
+        Throwable reason = rejectionCause;
         if (reason != null) {
             proposal.answer.completeExceptionally(
                     new ReadOnlyException("this member takes no writes: " + reason.getMessage(), reason));
             return;
         }
-        String refused = proposal.batches.isEmpty() ? "" : refusal.get();
+        String refused = proposal.batches.isEmpty() ? "" : pauseReason.get();
         if (!refused.isEmpty()) {
             proposal.answer.completeExceptionally(
                     new ReadOnlyException("this member takes no writes: " + refused, null));
@@ -243,12 +266,12 @@ public final class Proposer implements Replication {
             sendLater(proposal);
             return;
         }
-        ledAt = System.nanoTime();
+        leaderSeenAt = System.nanoTime();
         long number = numbers.incrementAndGet();
         proposal.term = term;
         pending.put(number, proposal);
-        if (termReached > term) {
-            sendAgain(number);
+        if (appliedTerm > term) {
+            resubmit(number);
             return;
         }
         ByteWriter out = ProposalHeader.begin(term, process, number);
@@ -258,20 +281,23 @@ public final class Proposer implements Replication {
         boolean leads = group.isSelf(leader);
         CompletableFuture<SubmitOutcome> submitted =
                 leads ? merger.submit(null, bytes) : MemberService.propose(channels, leader, bytes);
-        CompletableFuture<?> unused = submitted.whenComplete((answer, failure) -> {
+        CompletableFuture<?> unused = submitted.whenComplete((outcome, failure) -> {
             if (leads && failure != null) {
                 failSending(proposal, failure);
-            } else if (answer == SubmitOutcome.NOT_APPENDED) {
-                sendAgain(number);
-            } else if (answer == SubmitOutcome.DISK_FULL && pending.remove(number) != null) {
+            } else if (outcome == SubmitOutcome.NOT_APPENDED) {
+                resubmit(number);
+            } else if (outcome == SubmitOutcome.DISK_FULL && pending.remove(number) != null) {
                 proposal.answer.completeExceptionally(
                         new ReadOnlyException("the leader's disk is nearly full; nothing was written", null));
             }
         });
     }
 
-    /** Sends a proposal again that the cluster will never apply. */
-    private void sendAgain(long number) {
+    /**
+     * Resubmits a pending proposal under a new number. The caller must know that the earlier submission can never take
+     * effect.
+     */
+    private void resubmit(long number) {
         InFlightProposal proposal = pending.remove(number);
         if (proposal != null) {
             sendLater(proposal);
@@ -279,8 +305,9 @@ public final class Proposer implements Replication {
     }
 
     private void sendLater(InFlightProposal proposal) {
-        // Later proposals do not wait as long again, because they queue behind this one.
-        boolean leaderless = System.nanoTime() - ledAt > TimeUnit.MILLISECONDS.toNanos(PATIENCE_MILLIS);
+        // Also measure from when a leader was last known, so that the proposals queued behind this one do not each wait
+        // for the full timeout.
+        boolean leaderless = System.nanoTime() - leaderSeenAt > TimeUnit.MILLISECONDS.toNanos(PROPOSAL_TIMEOUT_MILLIS);
         if (leaderless || proposal.isLate()) {
             proposal.answer.completeExceptionally(new ReadOnlyException(
                     "the cluster has no leader: check that a majority of its members runs and can reach each other;"
@@ -295,13 +322,19 @@ public final class Proposer implements Replication {
         threads.schedule(TimeUnit.MILLISECONDS.toNanos(millis), () -> send(proposal));
     }
 
-    /** A proposal was applied here; null: it was void. */
+    /**
+     * Reports that this member has applied a proposal's log entry. If the proposal is this proposer's own, it is
+     * completed or resubmitted.
+     *
+     * @param outcomes the outcome of each batch, or null if the proposal was ignored because it was logged in another
+     *     term
+     */
     public void applied(long proposer, long number, @Nullable List<Outcome> outcomes) {
         if (proposer != process) {
             return;
         }
         if (outcomes == null) {
-            sendAgain(number);
+            resubmit(number);
             return;
         }
         InFlightProposal proposal = pending.remove(number);
@@ -310,23 +343,28 @@ public final class Proposer implements Replication {
         }
     }
 
-    /** An entry of a term was applied here: proposals for earlier terms that are still pending never will be. */
+    /**
+     * Reports that this member has applied an entry of a term. Pending proposals of earlier terms can no longer take
+     * effect, and are resubmitted.
+     */
     public void reached(long term) {
-        if (term <= termReached) {
+        if (term <= appliedTerm) {
             return;
         }
-        termReached = term;
+        appliedTerm = term;
         pending.forEach((number, proposal) -> {
             if (proposal.term < term) {
-                sendAgain(number);
+                resubmit(number);
             }
         });
     }
 
-    /** Gives up what has waited too long; called every second. */
+    /**
+     * Fails the pending proposals that have timed out with an {@link OutcomeUnknownException}. Called once a second.
+     */
     public void abandonOverdue() {
         if (group.leader() != null) {
-            ledAt = System.nanoTime();
+            leaderSeenAt = System.nanoTime();
         }
         pending.forEach((number, proposal) -> {
             if (proposal.isLate() && pending.remove(number) != null) {
@@ -340,24 +378,27 @@ public final class Proposer implements Replication {
                 "outcome unknown: the cluster did not answer in time, and may still commit the write", null);
     }
 
-    /** Refuses new writes for a reason, or takes them again: null. What is under way goes on. */
+    /**
+     * Rejects new writes with the given cause, or accepts them again if it is null. Proposals that were already
+     * submitted continue.
+     */
     public void refuse(@Nullable Throwable reason) {
-        obstacle = reason;
+        rejectionCause = reason;
     }
 
-    /** Refuses all writes from now on, and answers what is under way. */
+    /** Rejects all further writes, and fails the pending proposals with an {@link OutcomeUnknownException}. */
     public void failAll(Throwable reason) {
         refuse(reason);
         abandon();
     }
 
-    /** Answers everything that is under way, and takes nothing more. */
+    /** Closes this proposer permanently, and fails the pending proposals with an {@link OutcomeUnknownException}. */
     public void close() {
         closed = true;
         abandon();
     }
 
-    /** Answers that the outcome of everything under way is unknown. */
+    /** Fails all pending proposals with an {@link OutcomeUnknownException}, so that none of them is resubmitted. */
     public void abandon() {
         pending.forEach((number, proposal) -> {
             if (pending.remove(number) != null) {
@@ -368,7 +409,7 @@ public final class Proposer implements Replication {
 
     @Override
     public void awaitAgreement(long blocks, Hash root) throws IOException {
-        Throwable reason = obstacle;
+        Throwable reason = rejectionCause;
         if (reason != null) {
             throw new CannotSignException("this member signs nothing: " + reason.getMessage(), reason);
         }
@@ -415,7 +456,10 @@ public final class Proposer implements Replication {
         return !refuses() && group.leads();
     }
 
-    /** Shard 0 has the locks for the keys of all shards, because every member holds it. */
+    /**
+     * Returns the cluster's lock manager for shard 0, and null for other shards. Shard 0 manages the locks for the keys
+     * of all shards, because every member holds it.
+     */
     @Override
     public @Nullable DistributedLocks locks() {
         return group.shard() == 0 ? locks : null;

@@ -131,12 +131,13 @@ final class TwoPhaseCoordinator {
      * Writes a batch that involves several shards, without blocking. It retries as {@link #write} does, and completes
      * the future in the given executor.
      */
-    CompletableFuture<ShardCommit> writeAsync(PartitionedBatch batch, Executor responses) {
+    CompletableFuture<ShardCommit> writeAsync(PartitionedBatch batch, Executor callbackExecutor) {
         long age = now();
         CompletableFuture<ShardCommit> written =
                 Task.start(() -> admit(batch)).thenCompose(admitted -> attempts(batch, age));
         // If the executor has been shut down, still report the real outcome instead of that rejection.
-        return written.whenCompleteAsync((commit, failure) -> {}, responses).exceptionallyCompose(failure -> written);
+        return written.whenCompleteAsync((commit, failure) -> {}, callbackExecutor)
+                .exceptionallyCompose(failure -> written);
     }
 
     /**

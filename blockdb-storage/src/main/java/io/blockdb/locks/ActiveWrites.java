@@ -9,20 +9,20 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The writes outside of transactions that have begun on one member of a cluster and are not yet answered.
+ * Tracks the non-transactional writes that are in flight on one member of a cluster.
  *
- * <p>Such a write holds no lock, so a transaction can lock its key while it is being replicated. The transaction would
- * then read the old value and fail at its commit. To prevent that, it takes the lock first and then calls
+ * <p>Such a write holds no lock, so a transaction can lock its key while the write is being replicated. The transaction
+ * would then read the old value and fail at commit. To prevent that, it takes the lock first and then calls
  * {@link #awaitEnd}. A write consults the lock table and registers itself in one critical section. So either the write
  * sees the lock, or the transaction sees the write.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class ActiveWrites {
     @GuardedBy("this")
     private final Set<Write> writes = new HashSet<>();
 
-    /** A registered write. */
+    /** A non-transactional write that is registered as in flight. */
     public final class Write {
         private final Supplier<List<LockTarget>> keys;
         private final @Nullable LockWait lockWait;
@@ -33,7 +33,7 @@ public final class ActiveWrites {
             this.lockWait = lockWait;
         }
 
-        /** The write's place in the lock table, or null if none of its keys was locked. */
+        /** Returns this write's wait in the lock table, or null if none of its keys was locked. */
         public @Nullable LockWait lockWait() {
             return lockWait;
         }
@@ -64,7 +64,10 @@ public final class ActiveWrites {
         return write;
     }
 
-    /** Completes when the writes to a key that are past the lock table have ended. The caller holds the key's lock. */
+    /**
+     * Returns a future that completes once the writes to a key that have already passed the lock table have ended. The
+     * caller must hold the key's lock.
+     */
     public CompletableFuture<Void> awaitEnd(LockTarget key) {
         List<Write> registered;
         synchronized (this) {

@@ -10,39 +10,44 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks for the shortest circle of owners that wait for one another, beginning with one of them. An owner waits for
- * those who hold what it wants, and for those who asked for it earlier.
+ * Searches the wait-for graph, breadth first, for the shortest cycle through one lock owner. An owner waits for the
+ * holders of conflicting locks, and for conflicting requests that are ahead of it in the queue.
  */
 final class DeadlockDetector {
     /**
-     * What was seen from an exclusive request. Older requests for the same target see nobody else, except the start.
+     * Records that a target's queue was scanned for an exclusive request. Scanning it again for an earlier request
+     * could find no new owner, so only the start owner's requests need rechecking.
      */
     private record VisitedTarget(long number, List<LockRequest> ofStart) {}
 
-    private final Function<LockTarget, List<LockRequest>> near;
+    private final Function<LockTarget, List<LockRequest>> overlapping;
     private final LockOwner start;
-    /** For each owner that was found, the request that waits for it. */
+    /** For each owner reached so far, the waiting request through which the search reached it. */
     private final Map<LockOwner, LockRequest> waitsFor = new HashMap<>();
 
-    private final ArrayDeque<LockOwner> open = new ArrayDeque<>();
+    private final ArrayDeque<LockOwner> frontier = new ArrayDeque<>();
     private final Map<LockTarget, VisitedTarget> seen = new HashMap<>();
 
-    /** {@code near} returns all requests whose target overlaps. */
-    DeadlockDetector(Function<LockTarget, List<LockRequest>> near, LockOwner start) {
-        this.near = near;
+    /**
+     * Prepares a search for a cycle through {@code start}.
+     *
+     * @param overlapping returns all requests whose targets overlap a given target
+     */
+    DeadlockDetector(Function<LockTarget, List<LockRequest>> overlapping, LockOwner start) {
+        this.overlapping = overlapping;
         this.start = start;
     }
 
     /**
-     * Returns the requests of the circle. Each waits for the owner of the next one, the last one for that of the first.
-     * Empty if there is no circle.
+     * Returns the waiting requests that form a cycle, or an empty list if there is none. Each waits for the owner of
+     * the next, and the last for the owner of the first.
      */
     List<LockRequest> find() {
-        for (LockOwner owner = start; owner != null; owner = open.poll()) {
-            int left = owner.waiting;
-            for (LockRequest request = owner.newest; request != null && left > 0; request = request.older) {
+        for (LockOwner owner = start; owner != null; owner = frontier.poll()) {
+            int remaining = owner.waiting;
+            for (LockRequest request = owner.newest; request != null && remaining > 0; request = request.older) {
                 if (request.blockers > 0) {
-                    left--;
+                    remaining--;
                     if (reachesStart(request)) {
                         return cycle(request);
                     }
@@ -58,7 +63,7 @@ final class DeadlockDetector {
             return before.ofStart.stream().anyMatch(request -> request.blocks(waiting));
         }
         List<LockRequest> ofStart = new ArrayList<>();
-        for (LockRequest request : near.apply(waiting.target)) {
+        for (LockRequest request : overlapping.apply(waiting.target)) {
             if (request.owner == start) {
                 ofStart.add(request);
             }
@@ -67,7 +72,7 @@ final class DeadlockDetector {
                     return true;
                 }
                 if (waitsFor.putIfAbsent(request.owner, waiting) == null) {
-                    open.add(request.owner);
+                    frontier.add(request.owner);
                 }
             }
         }
@@ -78,11 +83,11 @@ final class DeadlockDetector {
     }
 
     private List<LockRequest> cycle(LockRequest last) {
-        List<LockRequest> circle = new ArrayList<>();
+        List<LockRequest> cycle = new ArrayList<>();
         for (@Nullable LockRequest request = last; request != null; request = waitsFor.get(request.owner)) {
-            circle.add(request);
+            cycle.add(request);
         }
-        Collections.reverse(circle);
-        return circle;
+        Collections.reverse(cycle);
+        return cycle;
     }
 }

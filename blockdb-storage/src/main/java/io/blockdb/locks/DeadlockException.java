@@ -4,16 +4,16 @@ import io.blockdb.base.Internal;
 import java.util.List;
 
 /**
- * Transactions waited for one another in a circle, and this one was the youngest of them. Its request was withdrawn. It
- * keeps its other locks until it is rolled back; then run it again with the same age.
+ * Thrown to the youngest transaction in a deadlock. Its lock request has been withdrawn, but it keeps its other locks
+ * until it is rolled back. Retry it with the same age, so that it does not starve.
  */
 public final class DeadlockException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     /**
-     * A transaction of the circle. It waits for the next one in the list, the last one for the first.
+     * One transaction in a deadlock cycle. It waits for the next one in the list, and the last waits for the first.
      *
-     * @param owner name of the transaction
+     * @param owner the transaction's name
      * @param target the key or range that it waits for
      */
     public record Member(String owner, LockTarget target) {}
@@ -31,7 +31,7 @@ public final class DeadlockException extends RuntimeException {
     }
 
     /**
-     * Reports a deadlock that another member of a cluster has detected.
+     * Creates the exception for a deadlock that another member of a cluster has detected.
      *
      * @hidden
      */
@@ -41,8 +41,8 @@ public final class DeadlockException extends RuntimeException {
     }
 
     /**
-     * The cycle, beginning with the transaction that gets this exception. Empty if another member of a cluster has
-     * detected it; the message describes it in any case.
+     * Returns the deadlock cycle, beginning with the transaction that gets this exception. The list is empty if another
+     * member of a cluster detected the deadlock. The message always describes the cycle.
      */
     public List<Member> cycle() {
         return cycle;

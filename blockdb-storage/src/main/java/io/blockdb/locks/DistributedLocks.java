@@ -3,16 +3,16 @@ package io.blockdb.locks;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The lock manager of a cluster, as the database of one member uses it. A lock taken here is entered into the lock
- * table of every member, so that each write needs to consult only its own member's table.
+ * The interface through which one member's database uses the cluster's lock manager. A lock taken here is entered into
+ * the lock table of every member, so that a write needs to consult only its own member's table.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public interface DistributedLocks {
-    /** This member's lock table. It also has the locks of the transactions that run on other members. */
+    /** Returns this member's lock table, which also contains the locks of transactions on other members. */
     LockTable table();
 
-    /** Where this member's writes outside of transactions must register. */
+    /** Returns the registry in which this member's non-transactional writes must be entered. */
     ActiveWrites writes();
 
     /**

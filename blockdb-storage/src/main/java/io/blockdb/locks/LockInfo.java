@@ -1,12 +1,12 @@
 package io.blockdb.locks;
 
 /**
- * A lock that is held, or that somebody waits for.
+ * Describes a lock that a transaction holds or is waiting for.
  *
- * @param owner name of the transaction
- * @param age its age; older transactions have lower ones
- * @param target the key or range
- * @param mode shared or exclusive
- * @param waiting whether the owner still waits for it
+ * @param owner the transaction's name
+ * @param age the transaction's position in start order; older transactions have lower values
+ * @param target the locked key or range
+ * @param mode whether the lock is shared or exclusive
+ * @param waiting whether the transaction is still waiting for the lock
  */
 public record LockInfo(String owner, long age, LockTarget target, LockMode mode, boolean waiting) {}

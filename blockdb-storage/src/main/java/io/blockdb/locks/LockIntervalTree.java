@@ -5,8 +5,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Targets in order, as a balanced tree (AVL) whose nodes know the last end below them. So those that overlap a given
- * target are found without looking at the others.
+ * An interval tree of lock targets: an AVL tree in which each node also stores the greatest end in its subtree. It
+ * finds the targets that overlap a given one without visiting all others.
  */
 final class LockIntervalTree {
     private static final class Node {
@@ -19,7 +19,7 @@ final class LockIntervalTree {
         Node right;
 
         int height = 1;
-        /** Of this node and those below, the target with the last end. */
+        /** The target with the greatest end in this node's subtree. */
         LockTarget last;
 
         Node(LockTarget target) {
@@ -30,7 +30,7 @@ final class LockIntervalTree {
 
     private @Nullable Node root;
 
-    /** Adds a target that is not in the tree. */
+    /** Adds a target, which must not be in the tree yet. */
     void add(LockTarget target) {
         root = add(root, target);
     }
@@ -47,7 +47,7 @@ final class LockIntervalTree {
         return balanced(node);
     }
 
-    /** Removes a target, if it is there. */
+    /** Removes a target if it is in the tree. */
     void remove(LockTarget target) {
         root = remove(root, target);
     }
@@ -74,7 +74,7 @@ final class LockIntervalTree {
         return balanced(node);
     }
 
-    /** Returns all targets that have a key in common with this one, in order. */
+    /** Returns all targets that overlap the given one, in ascending order. */
     List<LockTarget> overlapping(LockTarget target) {
         List<LockTarget> found = new ArrayList<>();
         collect(root, target, found);
@@ -99,14 +99,14 @@ final class LockIntervalTree {
     }
 
     private static Node balanced(Node node) {
-        int lean = height(node.left) - height(node.right);
-        if (lean > 1 && node.left != null) {
+        int balance = height(node.left) - height(node.right);
+        if (balance > 1 && node.left != null) {
             if (height(node.left.left) < height(node.left.right)) {
                 node.left = rotatedLeft(node.left);
             }
             return rotatedRight(node);
         }
-        if (lean < -1 && node.right != null) {
+        if (balance < -1 && node.right != null) {
             if (height(node.right.right) < height(node.right.left)) {
                 node.right = rotatedRight(node.right);
             }

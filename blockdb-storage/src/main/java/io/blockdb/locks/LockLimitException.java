@@ -1,6 +1,9 @@
 package io.blockdb.locks;
 
-/** A lock was refused, because the transaction or all of them together have as many as allowed. Nothing has changed. */
+/**
+ * Thrown if a lock request would exceed the limit on the number of locks, for one transaction or for all together. The
+ * request has had no effect.
+ */
 public final class LockLimitException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

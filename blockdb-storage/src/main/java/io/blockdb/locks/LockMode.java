@@ -1,9 +1,9 @@
 package io.blockdb.locks;
 
-/** What a lock keeps others from. */
+/** The mode of a lock, which determines the locks that it conflicts with. */
 public enum LockMode {
-    /** Others may read, but not write. Several owners may hold it. */
+    /** A read lock. Several owners may hold it at once, and it conflicts only with exclusive locks and writes. */
     SHARED,
-    /** Others may neither read nor write with a lock. One owner holds it. */
+    /** A write lock. Only one owner may hold it, and it conflicts with all other owners' locks and with writes. */
     EXCLUSIVE
 }

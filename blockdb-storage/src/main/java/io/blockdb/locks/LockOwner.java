@@ -2,24 +2,30 @@ package io.blockdb.locks;
 
 import org.jspecify.annotations.Nullable;
 
-/** A transaction, as seen by {@link LockTable}, which makes it and guards its state. */
+/**
+ * A transaction's identity and bookkeeping in a {@link LockTable}. The table creates it, and the table's monitor guards
+ * its mutable fields.
+ */
 public final class LockOwner {
     private final String name;
     private final long age;
-    /** Whether this is a write without a transaction: it passes once it has all its locks, and never fails. */
+    /**
+     * Whether this owner is a non-transactional write. It leaves the table as soon as nothing blocks it, and is never a
+     * deadlock victim.
+     */
     final boolean passing;
 
-    /** The newest request; the others follow by {@link LockRequest#older}. */
+    /** The head of this owner's list of requests, linked by {@link LockRequest#older}, or null if it has none. */
     @Nullable
     LockRequest newest;
 
-    /** How many requests there are, granted ones and others. */
+    /** The number of this owner's requests, both granted and waiting. */
     int requests;
 
-    /** How many requests of this owner wait. */
+    /** The number of this owner's requests that are waiting. */
     int waiting;
 
-    /** How many times a request of others is blocked by one of this owner. */
+    /** The number of wait-for edges from other owners' requests to this owner's requests. */
     int blocking;
 
     boolean released;
@@ -30,12 +36,12 @@ public final class LockOwner {
         this.passing = passing;
     }
 
-    /** The name for messages and lists. */
+    /** Returns the transaction's name, as shown in messages and lock listings. */
     public String name() {
         return name;
     }
 
-    /** The age: older transactions have lower ones. */
+    /** Returns the transaction's position in start order. Older transactions have lower values. */
     public long age() {
         return age;
     }

@@ -4,33 +4,39 @@ import java.util.HashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** A lock that an owner holds or waits for. Guarded by {@link LockTable}. */
+/** A lock that an owner holds or is waiting for. Guarded by the monitor of its {@link LockTable}. */
 final class LockRequest {
     final LockOwner owner;
     final LockTarget target;
     final boolean exclusive;
 
-    /** Counts all requests. Of two in conflict, the older one is first, unless {@link #overtaken} has it. */
+    /**
+     * The request's position in arrival order. Of two conflicting requests, the lower number goes first, unless the
+     * other has {@linkplain #overtake overtaken} it.
+     */
     final long number;
 
-    /** Older requests that are behind this one nevertheless; null if there are none. */
+    /** The earlier requests that this one has overtaken in the queue, or null if there are none. */
     private @Nullable Set<LockRequest> overtaken;
 
-    /** Whether there is a younger request that is before this one. */
+    /** Whether a later request has overtaken this one in the queue. */
     boolean isOvertaken;
 
-    /** How many requests have to leave before this one is granted. */
+    /** The number of requests that block this one. It is granted when this reaches 0. */
     int blockers;
 
-    /** Whom to tell when it is granted; null if it is held. A write without a transaction never holds a lock. */
+    /**
+     * The handle to complete when this request is granted, or null once the lock is held. It stays non-null for a
+     * non-transactional write, which never holds a lock.
+     */
     @Nullable
     LockWait wait;
 
-    /** The next older request for an equal target. */
+    /** The previous request for an equal target, or null if there is none. */
     @Nullable
     LockRequest below;
 
-    /** The next older request of the same owner. */
+    /** The previous request of the same owner, or null if there is none. */
     @Nullable
     LockRequest older;
 
@@ -45,17 +51,25 @@ final class LockRequest {
         return wait == null;
     }
 
-    /** Whether the owner of this request needs no lock for another one of his. */
+    /**
+     * Returns whether this is a held lock that makes another request of the same owner redundant, because it covers
+     * that target in at least the same mode.
+     */
     boolean includes(LockRequest other) {
         return owner == other.owner && isHeld() && (exclusive || !other.exclusive) && target.covers(other.target);
     }
 
-    /** Whether this request conflicts with another one whose target overlaps. */
+    /**
+     * Returns whether this request conflicts with another one. The caller must have checked that their targets overlap.
+     */
     boolean conflictsWith(LockRequest other) {
         return owner != other.owner && (exclusive || other.exclusive);
     }
 
-    /** Whether another request, whose target overlaps, has to wait for this one. */
+    /**
+     * Returns whether another request has to wait for this one. The caller must have checked that their targets
+     * overlap.
+     */
     boolean blocks(LockRequest other) {
         return conflictsWith(other) && !other.isHeld() && (isHeld() || isBefore(other));
     }
@@ -72,7 +86,7 @@ final class LockRequest {
         return overtaken != null;
     }
 
-    /** Changes the order of this request and an older one. */
+    /** Moves this request ahead of an earlier one in the queue. */
     void overtake(LockRequest older) {
         if (overtaken == null) {
             overtaken = new HashSet<>();
@@ -81,7 +95,10 @@ final class LockRequest {
         older.isOvertaken = true;
     }
 
-    /** Grants the request. It blocks everybody then, so the order does not matter any more. */
+    /**
+     * Marks this request as granted. A held lock blocks all conflicting requests regardless of queue order, so its
+     * overtaking is forgotten.
+     */
     void grant() {
         wait = null;
         overtaken = null;

@@ -6,36 +6,44 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** All requests, by target. Guarded by {@link LockTable}. */
+/** Indexes the granted and waiting lock requests by target. Guarded by the monitor of its {@link LockTable}. */
 final class LockRequestIndex {
-    /** The newest request of each target; the others follow by {@link LockRequest#below}. */
+    /** The newest request for each target. The earlier ones are linked by {@link LockRequest#below}. */
     private final Map<LockTarget, LockRequest> newest = new HashMap<>();
 
-    /** All targets, from the first request for a range until the table is empty. Until then, none of them overlap. */
+    /**
+     * An interval tree of all targets, or null while there are only single keys, which cannot overlap. It is built when
+     * a range is first used, and dropped when the index becomes empty.
+     */
     private @Nullable LockIntervalTree tree;
 
-    /** Adds a request if there is certainly no other whose target overlaps. */
+    /**
+     * Adds a request on the fast path, where a hash lookup shows that no other request overlaps it. Otherwise returns
+     * false and adds nothing.
+     */
     boolean addIfAlone(LockRequest request) {
         return tree == null && !request.target.isRange() && newest.putIfAbsent(request.target, request) == null;
     }
 
     void add(LockRequest request) {
-        orderFor(request.target);
+        buildTreeIfNeeded(request.target);
         request.below = newest.put(request.target, request);
         if (tree != null && request.below == null) {
             tree.add(request.target);
         }
     }
 
-    /** Orders the targets, if a range needs it. */
-    private void orderFor(LockTarget target) {
+    /** Builds the interval tree if the target is a range and the tree does not exist yet. */
+    private void buildTreeIfNeeded(LockTarget target) {
         if (tree == null && target.isRange()) {
             tree = new LockIntervalTree();
             newest.keySet().forEach(tree::add);
         }
     }
 
-    /** Removes a request, and says whether there was certainly no other whose target overlaps. */
+    /**
+     * Removes a request. Returns true if certainly no other request overlapped it, so that no waiter can be affected.
+     */
     boolean remove(LockRequest request) {
         LockRequest top = newest.remove(request.target);
         if (top != request || request.below != null) {
@@ -58,22 +66,22 @@ final class LockRequestIndex {
         return false;
     }
 
-    /** All requests whose target overlaps, for each target the newest first. */
+    /** Returns all requests whose targets overlap the given one. For each target, the newest request comes first. */
     List<LockRequest> near(LockTarget target) {
-        List<LockRequest> near = new ArrayList<>();
+        List<LockRequest> overlapping = new ArrayList<>();
         if (newest.isEmpty()) {
-            return near;
+            return overlapping;
         }
-        orderFor(target);
+        buildTreeIfNeeded(target);
         for (LockTarget other : tree == null ? List.of(target) : tree.overlapping(target)) {
             for (LockRequest request = newest.get(other); request != null; request = request.below) {
-                near.add(request);
+                overlapping.add(request);
             }
         }
-        return near;
+        return overlapping;
     }
 
-    /** Returns up to {@code max} requests, first those for targets that several requests are for. */
+    /** Returns up to {@code max} requests, beginning with those for targets that have several requests. */
     List<LockRequest> some(int max) {
         List<LockRequest> found = new ArrayList<>();
         for (boolean several : new boolean[] {true, false}) {

@@ -9,24 +9,29 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * The lock manager: shared and exclusive locks on keys and ranges of keys.
+ * The lock manager: shared and exclusive locks on keys and key ranges.
  *
- * <p>Who comes first is served first. A request waits for conflicting locks that others hold, and for conflicting
- * requests that were made earlier. There is one exception: nobody waits for a request that itself waits for him. So an
- * upgrade from shared to exclusive goes ahead of the queue. If transactions hold what the others wait for in a circle,
- * the youngest of them gets a {@link DeadlockException}.
+ * <p>Locks are granted in FIFO order: a request waits for conflicting locks of other owners, and for conflicting
+ * earlier requests. The exception is that a request overtakes a waiter that its own transaction already blocks,
+ * directly or indirectly. This allows upgrades from shared to exclusive. {@link #lockAhead} overtakes all waiters.
  *
- * <p>Thread-safe. There are no threads and no timeouts here: a caller that has waited long enough calls
- * {@link LockWait#cancel}. Futures are completed by the thread that made the last change, after it has left the
- * monitor, in the order in which the requests were granted.
+ * <p>A blocked request triggers a search for a cycle in the wait-for graph. If reordering the queue cannot break the
+ * cycle, its youngest transaction gets a {@link DeadlockException}.
+ *
+ * <p>Thread-safe. The table has no threads or timeouts: a caller that has waited long enough calls
+ * {@link LockWait#cancel}. Futures are completed in grant order by the thread that caused the grant, after it has left
+ * the monitor.
  */
 public final class LockTable {
     private final int limitOfOwner;
     private final int limitOfAll;
 
     private final LockRequestIndex table = new LockRequestIndex();
-    /** Writes without a transaction for which nobody is in the way any more. They leave before the monitor is left. */
-    private final ArrayDeque<LockOwner> passing = new ArrayDeque<>();
+    /**
+     * The non-transactional writes that have just become unblocked. They are removed from the table before the monitor
+     * is released.
+     */
+    private final ArrayDeque<LockOwner> unblockedWrites = new ArrayDeque<>();
 
     private final AtomicLong ages = new AtomicLong();
 
@@ -37,46 +42,46 @@ public final class LockTable {
     private volatile boolean idle = true;
 
     /**
-     * Creates a lock manager without locks.
+     * Creates an empty lock table.
      *
-     * @param limitOfOwner how many locks a transaction may have
-     * @param limitOfAll how many locks all transactions may have together
+     * @param limitOfOwner the most locks that one transaction may hold or wait for
+     * @param limitOfAll the most locks that all transactions together may hold or wait for
      */
     public LockTable(int limitOfOwner, int limitOfAll) {
         this.limitOfOwner = limitOfOwner;
         this.limitOfAll = limitOfAll;
     }
 
-    /** Returns the age for a transaction that begins now. It is higher than all earlier results. */
+    /** Returns the age for a transaction that begins now: a counter value higher than all earlier results. */
     public long nextAge() {
         return ages.incrementAndGet();
     }
 
     /**
-     * Creates an owner of locks. It needs no end if it never locks anything.
+     * Creates the lock owner for a transaction. It need not be released if it never requests a lock.
      *
-     * @param age decides who gives way in a deadlock: the owner with the highest age. A transaction that runs again
-     *     keeps its first age, otherwise it could lose forever
-     * @param name names the transaction in messages and lists
+     * @param age selects the deadlock victim, which is the owner with the highest value. A retried transaction keeps
+     *     its first value, so that it does not starve
+     * @param name the transaction's name in messages and lock listings
      */
     public LockOwner begin(long age, String name) {
         return new LockOwner(name, age, false);
     }
 
     /**
-     * Requests a lock on a key or on a range, whether the keys exist or not. A request for what the owner has already
-     * is granted at once. An owner may have several requests that wait.
+     * Requests a lock on a key or range, whether or not the keys exist. A request that one of the owner's locks already
+     * covers is granted at once. An owner may have several waiting requests.
      *
-     * @throws LockLimitException if there are too many locks
-     * @throws IllegalStateException if the owner has released its locks
+     * @throws LockLimitException if the owner or the table has reached its limit of locks
+     * @throws IllegalStateException if the owner has already released its locks
      */
     public LockWait lock(LockOwner owner, LockTarget target, LockMode mode) {
         if (target.isEmpty()) {
             return LockWait.GRANTED;
         }
-        List<LockWait> decided = new ArrayList<>(0);
-        LockWait wait = request(owner, target, mode == LockMode.EXCLUSIVE, false, decided);
-        decided.forEach(LockWait::complete);
+        List<LockWait> toComplete = new ArrayList<>(0);
+        LockWait wait = request(owner, target, mode == LockMode.EXCLUSIVE, false, toComplete);
+        toComplete.forEach(LockWait::complete);
         return wait;
     }
 
@@ -85,9 +90,9 @@ public final class LockTable {
      * for a request that has already waited its turn in another lock table. Throws as {@link #lock} does.
      */
     public LockWait lockAhead(LockOwner owner, LockTarget key) {
-        List<LockWait> decided = new ArrayList<>(0);
-        LockWait wait = request(owner, key, true, true, decided);
-        decided.forEach(LockWait::complete);
+        List<LockWait> toComplete = new ArrayList<>(0);
+        LockWait wait = request(owner, key, true, true, toComplete);
+        toComplete.forEach(LockWait::complete);
         return wait;
     }
 
@@ -101,31 +106,31 @@ public final class LockTable {
     }
 
     private synchronized LockWait request(
-            LockOwner owner, LockTarget target, boolean exclusive, boolean ahead, List<LockWait> decided) {
+            LockOwner owner, LockTarget target, boolean exclusive, boolean ahead, List<LockWait> toComplete) {
         if (owner.released) {
             throw new IllegalStateException(owner + " has released its locks, so it gets no more");
         }
         LockRequest request = new LockRequest(owner, target, exclusive, numbers++);
         if (owner.requests < limitOfOwner && count < limitOfAll && table.addIfAlone(request)) {
-            counted(request);
+            linkToOwner(request);
             return LockWait.GRANTED;
         }
-        List<LockRequest> near = table.near(target);
-        if (near.stream().anyMatch(other -> other.includes(request))) {
+        List<LockRequest> overlapping = table.near(target);
+        if (overlapping.stream().anyMatch(other -> other.includes(request))) {
             return LockWait.GRANTED;
         }
         checkLimits(owner);
         LockWait wait = new LockWait(withdrawn -> cancel(withdrawn, owner));
         request.wait = wait;
         if (ahead) {
-            overtakeWaiters(request, near);
+            overtakeWaiters(request, overlapping);
         }
-        enter(request, near);
+        enqueue(request, overlapping);
         if (request.blockers == 0) {
             request.grant();
         }
         // Even a granted request can close a cycle, because the waiters that it has overtaken now wait for its owner.
-        resolveDeadlocks(owner, decided);
+        resolveDeadlocks(owner, toComplete);
         if (request.isHeld()) {
             return LockWait.GRANTED;
         }
@@ -133,8 +138,8 @@ public final class LockTable {
         return wait;
     }
 
-    private static void overtakeWaiters(LockRequest request, List<LockRequest> near) {
-        for (LockRequest other : near) {
+    private static void overtakeWaiters(LockRequest request, List<LockRequest> overlapping) {
+        for (LockRequest other : overlapping) {
             if (!other.isHeld() && other.conflictsWith(request)) {
                 request.overtake(other);
                 block(request, other);
@@ -154,10 +159,10 @@ public final class LockTable {
     }
 
     /**
-     * Waits until nobody holds a lock on any of the targets, and nobody waits for one who asked earlier. No lock is
-     * held afterwards. This is for writes outside of transactions. They never fail because of a deadlock.
+     * Queues a non-transactional write behind all current locks and requests on the targets. The wait completes when
+     * they are gone, and leaves no lock held. Such a write is never a deadlock victim.
      *
-     * <p>Ask {@link #isIdle} first, which is cheaper.
+     * <p>Call {@link #isIdle} first, which is cheaper.
      */
     public synchronized LockWait awaitUnlocked(List<LockTarget> targets) {
         if (!isLocked(targets)) {
@@ -168,13 +173,16 @@ public final class LockTable {
         for (LockTarget target : targets) {
             LockRequest request = new LockRequest(owner, target, true, numbers++);
             request.wait = wait;
-            enter(request, table.near(target));
+            enqueue(request, table.near(target));
         }
         waits++;
         return wait;
     }
 
-    /** Whether anybody holds or awaits a lock on one of the targets, so that {@link #awaitUnlocked} would wait. */
+    /**
+     * Returns whether any owner holds or awaits a lock on one of the targets, so that {@link #awaitUnlocked} would
+     * wait.
+     */
     public synchronized boolean isLocked(List<LockTarget> targets) {
         for (LockTarget target : targets) {
             if (!table.near(target).isEmpty()) {
@@ -185,35 +193,35 @@ public final class LockTable {
     }
 
     /**
-     * Releases all locks of an owner and withdraws its requests. It gets no more locks afterwards. Calling this again
-     * does nothing.
+     * Releases all locks of an owner, and withdraws its waiting requests. The owner cannot request locks afterwards.
+     * Idempotent.
      */
     public void releaseAll(LockOwner owner) {
-        List<LockWait> decided = new ArrayList<>(0);
-        release(owner, decided);
-        decided.forEach(LockWait::complete);
+        List<LockWait> toComplete = new ArrayList<>(0);
+        release(owner, toComplete);
+        toComplete.forEach(LockWait::complete);
     }
 
-    private synchronized void release(LockOwner owner, List<LockWait> decided) {
+    private synchronized void release(LockOwner owner, List<LockWait> toComplete) {
         owner.released = true;
         for (LockRequest request = owner.newest; request != null; request = request.older) {
             if (request.wait != null) {
                 request.wait.withdraw();
-                decided.add(request.wait);
+                toComplete.add(request.wait);
             }
         }
-        leaveAll(owner, decided);
-        releaseUnblockedWrites(decided);
+        removeAll(owner, toComplete);
+        releaseUnblockedWrites(toComplete);
     }
 
     private boolean cancel(LockWait wait, LockOwner owner) {
-        List<LockWait> decided = new ArrayList<>();
-        withdraw(wait, owner, decided);
-        decided.forEach(LockWait::complete);
-        return !decided.isEmpty();
+        List<LockWait> toComplete = new ArrayList<>();
+        withdraw(wait, owner, toComplete);
+        toComplete.forEach(LockWait::complete);
+        return !toComplete.isEmpty();
     }
 
-    private synchronized void withdraw(LockWait wait, LockOwner owner, List<LockWait> decided) {
+    private synchronized void withdraw(LockWait wait, LockOwner owner, List<LockWait> toComplete) {
         List<LockRequest> withdrawn = new ArrayList<>();
         for (LockRequest request = owner.newest; request != null; request = request.older) {
             if (request.wait == wait) {
@@ -222,40 +230,43 @@ public final class LockTable {
         }
         if (!withdrawn.isEmpty()) {
             wait.withdraw();
-            decided.add(wait);
+            toComplete.add(wait);
             for (LockRequest request : withdrawn) {
-                forget(request);
-                leave(request, decided);
+                unlinkFromOwner(request);
+                remove(request, toComplete);
             }
-            releaseUnblockedWrites(decided);
+            releaseUnblockedWrites(toComplete);
         }
     }
 
     /**
-     * Whether there are no locks at all. This costs one volatile read. A transaction may get a lock right after the
-     * answer.
+     * Returns whether the table is empty, at the cost of one volatile read. A transaction may take a lock immediately
+     * afterwards.
      */
     public boolean isIdle() {
         return idle;
     }
 
-    /** How many requests had to wait until now. */
+    /** Returns the total number of requests that have had to wait. */
     public synchronized long waits() {
         return waits;
     }
 
-    /** How many deadlocks were ended until now. */
+    /** Returns the total number of deadlocks that were broken by rejecting a request. */
     public synchronized long deadlocks() {
         return deadlocks;
     }
 
-    /** Everything that is locked or waited for. If there is more than {@code max}, what others wait for comes first. */
+    /**
+     * Lists up to {@code max} granted and waiting locks, sorted by target. If there are more, targets with several
+     * requests are preferred.
+     */
     public List<LockInfo> list(int max) {
         List<LockInfo> found = new ArrayList<>();
         synchronized (this) {
             table.some(max).forEach(request -> found.add(info(request)));
         }
-        // Those who wait for the same target, in the order of their arrival.
+        // Reverse to arrival order, which the stable sort preserves among the waiters for each target.
         Collections.reverse(found);
         found.sort(Comparator.comparing(LockInfo::target).thenComparing(LockInfo::waiting));
         return found;
@@ -270,7 +281,7 @@ public final class LockTable {
                 !request.isHeld());
     }
 
-    private void counted(LockRequest request) {
+    private void linkToOwner(LockRequest request) {
         LockOwner owner = request.owner;
         request.older = owner.newest;
         owner.newest = request;
@@ -280,15 +291,15 @@ public final class LockTable {
         }
     }
 
-    /** Adds a request to the end of the queue. */
-    private void enter(LockRequest request, List<LockRequest> near) {
-        for (LockRequest other : near) {
+    /** Adds a request to the table, and records the wait-for edges to the requests that block it. */
+    private void enqueue(LockRequest request, List<LockRequest> overlapping) {
+        for (LockRequest other : overlapping) {
             if (other.blocks(request)) {
                 block(other, request);
             }
         }
         table.add(request);
-        counted(request);
+        linkToOwner(request);
     }
 
     private static void block(LockRequest first, LockRequest second) {
@@ -298,7 +309,7 @@ public final class LockTable {
         }
     }
 
-    private void unblock(LockRequest first, LockRequest second, List<LockWait> decided) {
+    private void unblock(LockRequest first, LockRequest second, List<LockWait> toComplete) {
         first.owner.blocking--;
         if (--second.blockers > 0) {
             return;
@@ -308,17 +319,17 @@ public final class LockTable {
         if (owner.passing) {
             if (owner.waiting == 0) {
                 Objects.requireNonNull(second.wait).pass();
-                decided.add(second.wait);
-                passing.add(owner);
+                toComplete.add(second.wait);
+                unblockedWrites.add(owner);
             }
             return;
         }
-        decided.add(Objects.requireNonNull(second.wait));
+        toComplete.add(Objects.requireNonNull(second.wait));
         second.grant();
     }
 
-    /** Removes a request, and grants those that waited only for this one. */
-    private void leave(LockRequest request, List<LockWait> decided) {
+    /** Removes a request, and grants the requests that were blocked only by it. */
+    private void remove(LockRequest request, List<LockWait> toComplete) {
         if (--count == 0) {
             idle = true;
         }
@@ -328,7 +339,7 @@ public final class LockTable {
         }
         for (LockRequest other : table.near(request.target)) {
             if (request.blocks(other)) {
-                unblock(request, other, decided);
+                unblock(request, other, toComplete);
             } else if (other.blocks(request)) {
                 other.owner.blocking--;
             }
@@ -338,64 +349,68 @@ public final class LockTable {
         }
     }
 
-    private void leaveAll(LockOwner owner, List<LockWait> decided) {
+    private void removeAll(LockOwner owner, List<LockWait> toComplete) {
         LockRequest request = owner.newest;
         owner.newest = null;
         for (; request != null; request = request.older) {
-            leave(request, decided);
+            remove(request, toComplete);
         }
     }
 
-    /** Writes without a transaction leave as soon as nobody is before them. */
-    private void releaseUnblockedWrites(List<LockWait> decided) {
-        for (LockOwner owner = passing.poll(); owner != null; owner = passing.poll()) {
-            leaveAll(owner, decided);
-        }
-    }
-
-    /** Ends all circles of owners that wait for one another. Each of them contains {@code changed}. */
-    private void resolveDeadlocks(LockOwner changed, List<LockWait> decided) {
-        ArrayDeque<LockOwner> suspects = new ArrayDeque<>(List.of(changed));
-        while (!suspects.isEmpty()) {
-            LockOwner suspect = suspects.peek();
-            List<LockRequest> circle = suspect.waiting == 0 || suspect.blocking == 0
-                    ? List.of()
-                    : new DeadlockDetector(table::near, suspect).find();
-            if (circle.isEmpty()) {
-                suspects.poll();
-                continue;
-            }
-            if (!reorderWaiters(circle, suspects, decided)) {
-                abortYoungest(circle, decided);
-            }
-            releaseUnblockedWrites(decided);
+    /** Removes the non-transactional writes that are no longer blocked, which may unblock further requests. */
+    private void releaseUnblockedWrites(List<LockWait> toComplete) {
+        for (LockOwner owner = unblockedWrites.poll(); owner != null; owner = unblockedWrites.poll()) {
+            removeAll(owner, toComplete);
         }
     }
 
     /**
-     * Looks for a request in the circle that waits for the next one only because that one is older, and changes their
-     * order. That takes nothing from the older one, because it waits for the owner of the younger one anyway.
+     * Breaks all cycles in the wait-for graph after a request by {@code changed}. Every new cycle passes through that
+     * owner.
      */
-    private boolean reorderWaiters(List<LockRequest> circle, ArrayDeque<LockOwner> suspects, List<LockWait> decided) {
-        for (int i = 0; i < circle.size(); i++) {
-            LockRequest request = circle.get(i);
-            LockOwner next = circle.get((i + 1) % circle.size()).owner;
-            List<LockRequest> near = table.near(request.target);
+    private void resolveDeadlocks(LockOwner changed, List<LockWait> toComplete) {
+        ArrayDeque<LockOwner> suspects = new ArrayDeque<>(List.of(changed));
+        while (!suspects.isEmpty()) {
+            LockOwner suspect = suspects.peek();
+            List<LockRequest> cycle = suspect.waiting == 0 || suspect.blocking == 0
+                    ? List.of()
+                    : new DeadlockDetector(table::near, suspect).find();
+            if (cycle.isEmpty()) {
+                suspects.poll();
+                continue;
+            }
+            if (!reorderWaiters(cycle, suspects, toComplete)) {
+                abortYoungest(cycle, toComplete);
+            }
+            releaseUnblockedWrites(toComplete);
+        }
+    }
+
+    /**
+     * Tries to break a cycle without a victim, and returns whether it did. It looks for a request that waits for the
+     * next owner only because of queue order, and lets it overtake. The overtaken requests lose nothing, because their
+     * owner waits for the overtaking one anyway.
+     */
+    private boolean reorderWaiters(List<LockRequest> cycle, ArrayDeque<LockOwner> suspects, List<LockWait> toComplete) {
+        for (int i = 0; i < cycle.size(); i++) {
+            LockRequest request = cycle.get(i);
+            LockOwner next = cycle.get((i + 1) % cycle.size()).owner;
+            List<LockRequest> overlapping = table.near(request.target);
             if (!request.owner.passing
-                    && near.stream()
+                    && overlapping.stream()
                             .filter(other -> other.owner == next && other.blocks(request))
                             .allMatch(other -> !other.isHeld() && other.number < request.number)) {
-                List<LockRequest> own = near.stream()
+                List<LockRequest> own = overlapping.stream()
                         .filter(other -> other.owner == request.owner && other.isHeld())
                         .toList();
-                near.removeIf(other -> !other.blocks(request)
+                overlapping.removeIf(other -> !other.blocks(request)
                         || other.isHeld()
                         || other.number > request.number
                         || (other.owner != next && own.stream().noneMatch(held -> held.blocks(other))));
-                for (LockRequest other : near) {
+                for (LockRequest other : overlapping) {
                     request.overtake(other);
                     block(request, other);
-                    unblock(other, request, decided);
+                    unblock(other, request, toComplete);
                 }
                 suspects.push(request.owner);
                 return true;
@@ -404,28 +419,28 @@ public final class LockTable {
         return false;
     }
 
-    /** Refuses the request of the youngest owner in a circle. */
-    private void abortYoungest(List<LockRequest> circle, List<LockWait> decided) {
+    /** Breaks a cycle by failing its youngest owner's request with a {@link DeadlockException}. */
+    private void abortYoungest(List<LockRequest> cycle, List<LockWait> toComplete) {
         int youngest = 0;
-        for (int i = 1; i < circle.size(); i++) {
-            if (circle.get(i).owner.age() > circle.get(youngest).owner.age()) {
+        for (int i = 1; i < cycle.size(); i++) {
+            if (cycle.get(i).owner.age() > cycle.get(youngest).owner.age()) {
                 youngest = i;
             }
         }
-        Collections.rotate(circle, -youngest);
-        LockRequest refused = circle.get(0);
-        LockWait wait = Objects.requireNonNull(refused.wait);
-        wait.fail(circle.stream()
+        Collections.rotate(cycle, -youngest);
+        LockRequest victim = cycle.get(0);
+        LockWait wait = Objects.requireNonNull(victim.wait);
+        wait.fail(cycle.stream()
                 .map(request -> new DeadlockException.Member(request.owner.name(), request.target))
                 .toList());
-        decided.add(wait);
-        forget(refused);
-        leave(refused, decided);
+        toComplete.add(wait);
+        unlinkFromOwner(victim);
+        remove(victim, toComplete);
         deadlocks++;
     }
 
-    /** Takes a single request from its owner's list. */
-    private static void forget(LockRequest request) {
+    /** Unlinks one request from its owner's list of requests. */
+    private static void unlinkFromOwner(LockRequest request) {
         LockOwner owner = request.owner;
         if (owner.newest == request) {
             owner.newest = request.older;

@@ -6,8 +6,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a lock covers: one key of a table, or a range of its keys, whether they exist or not. Keys are ordered by their
- * unsigned bytes. Arrays are not copied, so nobody may change them.
+ * What a lock covers: one key of a table, or a range of its keys, whether or not they exist. Keys are compared as
+ * unsigned bytes. Key arrays are not copied, and must not be modified.
  *
  * <p>Targets are ordered by table, then by their first key.
  */
@@ -26,47 +26,50 @@ public final class LockTarget implements Comparable<LockTarget> {
         this.hash = 31 * (31 * table.hashCode() + Arrays.hashCode(from)) + Arrays.hashCode(to);
     }
 
-    /** One key. It is not copied, so nobody may change it. */
+    /** Returns the target for a single key. The array is not copied, and must not be modified. */
     public static LockTarget key(TableName table, byte[] key) {
         return new LockTarget(table, key, null, false);
     }
 
-    /** The keys from {@code from}, inclusive, to {@code to}, exclusive. Null means no bound. */
+    /**
+     * Returns the target for the keys from {@code from}, inclusive, to {@code to}, exclusive. A null bound means
+     * unbounded.
+     */
     public static LockTarget range(TableName table, byte @Nullable [] from, byte @Nullable [] to) {
         return new LockTarget(table, from, to, true);
     }
 
-    /** The table. */
+    /** Returns the table that contains the locked keys. */
     public TableName table() {
         return table;
     }
 
-    /** Whether this is a range, not a single key. */
+    /** Returns whether this target is a range rather than a single key. */
     public boolean isRange() {
         return range;
     }
 
-    /** The key; of a range its lower bound, inclusive, or null for none. */
+    /** Returns the key or, for a range, its inclusive lower bound, which is null if the range has none. */
     public byte @Nullable [] from() {
         return from;
     }
 
-    /** Whether this is a range that has no keys. */
+    /** Returns whether this target is a range that can contain no key. */
     boolean isEmpty() {
         return to != null && Arrays.compareUnsigned(from == null ? new byte[0] : from, to) >= 0;
     }
 
-    /** Whether a key is in both. Neither may be empty. */
+    /** Returns whether the two targets have a key in common. Neither may be an empty range. */
     public boolean overlaps(LockTarget other) {
         return table.equals(other.table) && !endsBefore(other) && !other.endsBefore(this);
     }
 
-    /** Whether all keys of the other one are in this one. */
+    /** Returns whether this target contains all keys of the other target. */
     boolean covers(LockTarget other) {
         return table.equals(other.table) && compareFrom(other) <= 0 && compareEnd(other) >= 0;
     }
 
-    /** Whether every key of this one is less than those of the other one. */
+    /** Returns whether this target lies entirely before the other, ordering by table and then by key. */
     boolean endsBefore(LockTarget other) {
         int byTable = table.compareTo(other.table);
         if (byTable != 0) {
@@ -83,12 +86,12 @@ public final class LockTarget implements Comparable<LockTarget> {
     }
 
     private int compareFrom(LockTarget other) {
-        // A missing bound is the same as the empty key, the least of all.
+        // A missing lower bound equals the empty key, which sorts first.
         byte[] mine = from == null ? new byte[0] : from;
         return Arrays.compareUnsigned(mine, other.from == null ? new byte[0] : other.from);
     }
 
-    /** Compares by table, then by the end: the least key that is behind all keys of a target. */
+    /** Compares two targets by table, and then by their exclusive upper bounds. */
     int compareEnd(LockTarget other) {
         int byTable = table.compareTo(other.table);
         if (byTable != 0) {
@@ -105,7 +108,7 @@ public final class LockTarget implements Comparable<LockTarget> {
         return Arrays.compareUnsigned(mine, theirs);
     }
 
-    /** The least key that is behind all keys; null if there is none. */
+    /** Returns this target's exclusive upper bound, or null if it is unbounded. */
     private byte @Nullable [] end() {
         return range || from == null ? to : Arrays.copyOf(from, from.length + 1);
     }
@@ -142,7 +145,7 @@ public final class LockTarget implements Comparable<LockTarget> {
         return hash;
     }
 
-    /** Names the target in a message. */
+    /** Describes this target for error messages. */
     @Override
     public String toString() {
         String keys = !range

@@ -7,54 +7,61 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The answer to a request for a lock. Waiting costs no thread: the future is completed by the thread that releases the
- * last lock in the way.
+ * A handle for a lock request that may have to wait. Waiting occupies no thread: the future is completed by the thread
+ * that releases the last conflicting lock.
  */
 public final class LockWait {
-    /** The answer to requests that are granted at once. */
+    /** The shared handle for all requests that are granted at once. */
     static final LockWait GRANTED = new LockWait(wait -> false);
 
     private final Predicate<LockWait> withdrawal;
     private final CompletableFuture<Void> future = new CompletableFuture<>();
 
-    /** The circle that this request was part of, if it was chosen to end it. Guarded by {@link LockTable}. */
+    /**
+     * The deadlock cycle, if this request was chosen as its victim; otherwise null. Guarded by the monitor of the
+     * {@link LockTable}.
+     */
     private @Nullable List<DeadlockException.Member> cycle;
 
     private volatile boolean withdrawn;
 
-    /** Whether this is the wait of a write outside of transactions, and no lock blocks that write any more. */
+    /** Whether this wait belongs to a non-transactional write that is no longer blocked. */
     private volatile boolean passed;
 
-    /** {@code withdrawal} withdraws the request, unless it returns false. */
+    /**
+     * Creates the handle for a waiting request.
+     *
+     * @param withdrawal withdraws the request, and returns false if it is no longer waiting
+     */
     LockWait(Predicate<LockWait> withdrawal) {
         this.withdrawal = withdrawal;
     }
 
-    /** Whether the lock was granted at once, so that there is nothing to wait for. */
+    /** Returns whether the lock was granted at once, so that there is nothing to wait for. */
     public boolean isImmediate() {
         return this == GRANTED;
     }
 
     /**
-     * Completed when the lock is granted. It fails with a {@link DeadlockException} if this transaction has to give
-     * way, and with a {@link CancellationException} after {@link #cancel} and {@link LockTable#releaseAll}. Completing
-     * or cancelling the future itself does not withdraw the request.
+     * Returns a future that completes when the lock is granted. It fails with a {@link DeadlockException} if this
+     * transaction is a deadlock victim, and with a {@link CancellationException} after {@link #cancel} or
+     * {@link LockTable#releaseAll}. Completing or cancelling the future itself does not withdraw the request.
      */
     public CompletableFuture<Void> future() {
         return isImmediate() ? CompletableFuture.completedFuture(null) : future;
     }
 
     /**
-     * Withdraws the request, for example after a timeout.
+     * Withdraws the lock request, for example after a timeout.
      *
-     * @return false if it was too late: the request was already granted or refused, and {@link #future} says which
+     * @return false if the request was already granted or rejected; {@link #future} shows which
      */
     public boolean cancel() {
         return withdrawal.test(this);
     }
 
-    void fail(List<DeadlockException.Member> circle) {
-        this.cycle = circle;
+    void fail(List<DeadlockException.Member> cycle) {
+        this.cycle = cycle;
     }
 
     void pass() {
@@ -62,8 +69,8 @@ public final class LockWait {
     }
 
     /**
-     * Whether a write outside of transactions is still queued. This becomes false before the next lock on its keys is
-     * granted, while the future may complete later.
+     * Returns whether a non-transactional write is still queued. This becomes false before the next lock on its keys is
+     * granted, whereas the future may complete later.
      */
     boolean blocksWrite() {
         return !isImmediate() && !passed && !withdrawn;
@@ -73,7 +80,10 @@ public final class LockWait {
         this.withdrawn = true;
     }
 
-    /** Tells the waiting transaction. Runs its code, so the caller may hold no monitor. */
+    /**
+     * Completes the future with the request's outcome. This runs the waiter's callbacks, so the caller must not hold a
+     * monitor.
+     */
     void complete() {
         if (cycle != null) {
             future.completeExceptionally(new DeadlockException(cycle));

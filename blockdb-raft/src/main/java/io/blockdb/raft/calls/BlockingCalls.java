@@ -7,11 +7,14 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 
-/** Runs calls that block in threads of their own. */
+/** Runs blocking calls on an executor, and reports their results through futures. */
 public final class BlockingCalls {
     private BlockingCalls() {}
 
-    /** Runs a task. The future has its result or its failure. */
+    /**
+     * Runs a task on an executor, and returns a future of its result. If the executor rejects the task, the future
+     * fails with a {@link NotServedException}.
+     */
     public static <R extends @Nullable Object> CompletableFuture<R> start(Executor executor, Callable<R> task) {
         CompletableFuture<R> result = new CompletableFuture<>();
         try {

@@ -21,9 +21,9 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** An exception on its way to the member that has made a call. */
+/** The wire form of an exception that a call between members has thrown. */
 public sealed interface CallFailure {
-    /** The exception as the caller gets it. */
+    /** Reconstructs the exception for the calling member. */
     Exception exception();
 
     static CallFailure of(Throwable failure) {
@@ -58,9 +58,17 @@ public sealed interface CallFailure {
         }
     }
 
-    /** @param type an {@link ErrorCode}; or the name of a class, for an internal failure and for older members */
+    /**
+     * Any failure other than a rejected write.
+     *
+     * @param type the name of an {@link ErrorCode}, or a simple class name for internal errors and for the classes that
+     *     older releases expect
+     */
     record Other(String type, String message) implements CallFailure {
-        /** The classes that members of the first release with shards understand. */
+        /**
+         * The exceptions that are sent by class name, because the first release with shards recognises them by that
+         * name.
+         */
         private static final Set<String> RELEASED = Set.of(
                 "NotServedException",
                 "OutcomeUnknownException",
@@ -70,8 +78,10 @@ public sealed interface CallFailure {
                 "SearchLimitException",
                 "CorruptionException");
 
-        /** The message of a {@link CorruptionException}. */
-        private static final Pattern DAMAGE =
+        /**
+         * Parses the message of a {@link CorruptionException} into its file, offset, optional length and description.
+         */
+        private static final Pattern CORRUPTION_MESSAGE =
                 Pattern.compile("(.*?) @(-?[0-9]{1,18})(?:\\+([0-9]{1,18}))?: (.*)", Pattern.DOTALL);
 
         @Override
@@ -83,7 +93,7 @@ public sealed interface CallFailure {
                 case "DiskFullException" -> new DiskFullException(message);
                 case "IllegalArgumentException" -> new IllegalArgumentException(message);
                 case "SearchLimitException" -> new SearchLimitException(message);
-                case "CorruptionException" -> damage();
+                case "CorruptionException" -> corruption();
                 default ->
                     Arrays.stream(ErrorCode.values())
                                     .anyMatch(code -> code.name().equals(type))
@@ -92,14 +102,14 @@ public sealed interface CallFailure {
             };
         }
 
-        private IOException damage() {
-            Matcher place = DAMAGE.matcher(message);
-            return place.matches()
+        private IOException corruption() {
+            Matcher location = CORRUPTION_MESSAGE.matcher(message);
+            return location.matches()
                     ? new CorruptionException(
-                            place.group(1),
-                            Long.parseLong(place.group(2)),
-                            place.group(3) == null ? 0 : Long.parseLong(place.group(3)),
-                            place.group(4))
+                            location.group(1),
+                            Long.parseLong(location.group(2)),
+                            location.group(3) == null ? 0 : Long.parseLong(location.group(3)),
+                            location.group(4))
                     : unexpected();
         }
 

@@ -32,11 +32,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets members call Java interfaces of each other over the Raft port. The methods of such an interface have different
- * names, declare {@link IOException}, and use the types that {@link WireCodec} knows. A call blocks a thread on both
- * members.
+ * A small RPC layer with which members call each other's Java interfaces over the Raft port. The methods of such an
+ * interface must have distinct names, declare {@link IOException}, and use only types that {@link WireCodec} supports.
+ * A call blocks a thread on both members.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class Calls {
     static final String NAME = "blockdb.Calls";
@@ -45,12 +45,12 @@ public final class Calls {
     private static final MethodDescriptor<byte[], byte[]> CALL =
             Rpc.method(NAME, "Call", MethodDescriptor.MethodType.UNARY);
 
-    /** The heap that a member needs for each {@link LargeAnswer} that it makes at the same time. */
-    private static final long HEAP_OF_A_TURN = 128 << 20;
+    /** The heap, in bytes, that is budgeted for each {@link LargeAnswer} being produced concurrently. */
+    private static final long HEAP_PER_LARGE_RESPONSE = 128 << 20;
 
-    static final int TURNS = (int) Math.max(2, Runtime.getRuntime().maxMemory() / HEAP_OF_A_TURN);
+    static final int TURNS = (int) Math.max(2, Runtime.getRuntime().maxMemory() / HEAP_PER_LARGE_RESPONSE);
 
-    private final Semaphore turns = new Semaphore(TURNS, true);
+    private final Semaphore largeResponsePermits = new Semaphore(TURNS, true);
     private final MemberChannels channels;
     private final Executor workers;
     private final Map<String, Endpoint> served = new ConcurrentHashMap<>();
@@ -62,8 +62,8 @@ public final class Calls {
     }
 
     /**
-     * Marks a method whose answer may have megabytes. Only a few such answers are made at once, because each takes
-     * several copies. The method must not call another one with this mark.
+     * Marks a method whose response may be several megabytes. Only a few such calls are served concurrently, because
+     * each response is copied several times. The method must not call another one with this annotation.
      */
     @Retention(RetentionPolicy.RUNTIME)
     public @interface LargeAnswer {}
@@ -75,7 +75,7 @@ public final class Calls {
         this.workers = workers;
     }
 
-    /** Answers the calls of an interface for a shard. */
+    /** Registers an object to serve other members' calls of an interface for one shard. */
     public <T> void serve(Class<T> type, int shard, T target) {
         for (Method method : type.getMethods()) {
             method.setAccessible(true);
@@ -97,39 +97,39 @@ public final class Calls {
     }
 
     /**
-     * An interface of another member. A call throws {@link NotServedException} if it surely had no effect, and {@link
-     * OutcomeUnknownException} if there is no answer.
+     * Returns a proxy for an interface on another member. Its methods throw {@link NotServedException} if the call
+     * certainly had no effect, and {@link OutcomeUnknownException} if no response arrives.
      */
-    public <T> T at(Voter server, Class<T> type, int shard, Duration patience) {
-        return proxy(type, (proxy, method, arguments) -> call(server, shard, method, arguments, patience));
+    public <T> T at(Voter server, Class<T> type, int shard, Duration timeout) {
+        return proxy(type, (proxy, method, arguments) -> call(server, shard, method, arguments, timeout));
     }
 
     public static <T> T proxy(Class<T> type, InvocationHandler handler) {
         return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
     }
 
-    private @Nullable Object call(Voter server, int shard, Method method, Object[] arguments, Duration patience)
+    private @Nullable Object call(Voter server, int shard, Method method, Object[] arguments, Duration timeout)
             throws Exception {
         ByteWriter out = new ByteWriter(256).text(name(method, shard));
         Type[] types = method.getGenericParameterTypes();
         for (int i = 0; i < types.length; i++) {
             WireCodec.write(out, types[i], arguments[i]);
         }
-        byte[] answer = send(server, out.toBytes(), patience);
-        ByteReader in = new ByteReader(server.raftAddress(), 0, answer, 0, answer.length);
+        byte[] response = send(server, out.toBytes(), timeout);
+        ByteReader in = new ByteReader(server.raftAddress(), 0, response, 0, response.length);
         if (WireCodec.read(in, CallFailure.class) instanceof CallFailure failure) {
             throw failure.exception();
         }
         return WireCodec.read(in, method.getGenericReturnType());
     }
 
-    private byte[] send(Voter server, byte[] request, Duration patience) throws IOException {
+    private byte[] send(Voter server, byte[] request, Duration timeout) throws IOException {
         Channel channel = channels.to(server.raftAddress(), server.peerId());
         try {
             return ClientCalls.blockingUnaryCall(
                     channel,
                     CALL,
-                    CallOptions.DEFAULT.withDeadlineAfter(patience.toMillis(), TimeUnit.MILLISECONDS),
+                    CallOptions.DEFAULT.withDeadlineAfter(timeout.toMillis(), TimeUnit.MILLISECONDS),
                     request);
         } catch (StatusRuntimeException e) {
             String message = String.valueOf(Rpc.answered(channel, e).getMessage());
@@ -142,11 +142,12 @@ public final class Calls {
     public ServerServiceDefinition service() {
         return ServerServiceDefinition.builder(NAME)
                 .addMethod(
-                        CALL, ServerCalls.asyncUnaryCall((request, out) -> workers.execute(() -> answer(request, out))))
+                        CALL,
+                        ServerCalls.asyncUnaryCall((request, out) -> workers.execute(() -> respond(request, out))))
                 .build();
     }
 
-    private void answer(byte[] request, StreamObserver<byte[]> caller) {
+    private void respond(byte[] request, StreamObserver<byte[]> caller) {
         boolean large = false;
         ByteWriter out = new ByteWriter(256);
         try {
@@ -163,7 +164,7 @@ public final class Calls {
             }
             large = call.method.isAnnotationPresent(LargeAnswer.class);
             if (large) {
-                turns.acquireUninterruptibly();
+                largeResponsePermits.acquireUninterruptibly();
             }
             WireCodec.write(out, CallFailure.class, null);
             WireCodec.write(out, call.method.getGenericReturnType(), call.method.invoke(call.target, arguments));
@@ -178,7 +179,7 @@ public final class Calls {
             caller.onCompleted();
         } finally {
             if (large) {
-                turns.release();
+                largeResponsePermits.release();
             }
         }
     }

@@ -9,7 +9,10 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.NotSslRecordException;
 import org.jspecify.annotations.Nullable;
 
-/** Tells a server that runs with another secret, certificate or protocol from one that is down. */
+/**
+ * Diagnoses failed connections, to distinguish a server with a different secret, certificate or protocol from one that
+ * is down.
+ */
 final class ConnectionRefusal {
     private static final String ADVICE =
             ". Give all members the same secret, or valid certificates of the same authority";
@@ -17,7 +20,8 @@ final class ConnectionRefusal {
     private ConnectionRefusal() {}
 
     /**
-     * As {@link MemberChannels#refusal}.
+     * Explains a failed call, with advice, if it points to mismatched TLS settings or releases. Otherwise returns an
+     * empty string.
      *
      * @param tls whether this server has a secret or a certificate
      */

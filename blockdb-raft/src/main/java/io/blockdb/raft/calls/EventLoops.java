@@ -13,23 +13,27 @@ import org.apache.ratis.thirdparty.io.netty.util.concurrent.Future;
 import org.apache.ratis.util.NettyUtils;
 
 /**
- * The threads that read and write connections between members. They are few, so that one wake-up serves many messages.
- * The port and the outgoing connections each have their own: a member whose Raft is stuck can still ask the others.
+ * The Netty event loops for connections between members. There are few threads, so that one wake-up handles many
+ * messages. Incoming and outgoing connections use separate instances, so that a member whose Raft server is stuck can
+ * still call the others.
  */
 public final class EventLoops implements AutoCloseable {
-    /** A call that is still being answered fails loudly if the threads are gone. */
+    /** The quiet period before the threads stop. A call that is still being served would fail noisily without them. */
     private static final long LINGER_MILLIS = 5_000;
 
     private final EventLoopGroup group;
 
-    /** Starts the threads when they are first needed. */
+    /** Creates the event loops. Their threads start on first use. */
     public EventLoops(String name) {
         int count = Math.max(1, Math.min(4, Runtime.getRuntime().availableProcessors() / 2));
         ThreadFactory threads = new DefaultThreadFactory(name, true);
         group = Epoll.isAvailable() ? new EpollEventLoopGroup(count, threads) : new NioEventLoopGroup(count, threads);
     }
 
-    /** Has a port use these threads. Calls that ask for it are also answered in them: see {@link PipelinedStream}. */
+    /**
+     * Configures a server to use these event loops. Some calls, such as a {@link PipelinedStream}, are also handled
+     * directly in them (see {@link RaftPort#executorOf}).
+     */
     public NettyServerBuilder serve(NettyServerBuilder port) {
         return port.channelType(NettyUtils.getServerChannelClass(group))
                 .bossEventLoopGroup(group)
@@ -41,7 +45,7 @@ public final class EventLoops implements AutoCloseable {
         return connection.channelType(NettyUtils.getSocketChannelClass(group)).eventLoopGroup(group);
     }
 
-    /** Returns at once. */
+    /** Starts a graceful shutdown of the threads, without waiting for it. */
     @Override
     public void close() {
         Future<?> unused = group.shutdownGracefully(LINGER_MILLIS, 2 * LINGER_MILLIS, TimeUnit.MILLISECONDS);

@@ -26,14 +26,17 @@ import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Connections to the other members, one for each address. They connect when they are used, and again after they broke.
- * Each call names the {@link RecipientId} that it is meant for.
+ * The gRPC channels to the other members, one for each address. A channel connects on first use, and reconnects after a
+ * failure. Each call's headers name its intended recipient ({@link RecipientId}).
  */
 public final class MemberChannels implements AutoCloseable {
-    /** A connection is tested after this silence, so that no call waits for ever for a machine that is gone. */
+    /**
+     * The idle time after which a keepalive ping is sent, so that no call waits for ever for a machine that has
+     * disappeared.
+     */
     public static final int SILENCE_SECONDS = 10;
 
-    /** More than the longest block. */
+    /** The size limit of an incoming message, in bytes. It exceeds the largest block. */
     private static final int MESSAGE_MAX = 68 << 20;
 
     private static final int WINDOW = 4 << 20;
@@ -41,11 +44,11 @@ public final class MemberChannels implements AutoCloseable {
     private static final long RENEW_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private final Map<String, ManagedChannel> channels;
-    private final Map<StreamKey, PipelinedStream> lines = new ConcurrentHashMap<>();
+    private final Map<StreamKey, PipelinedStream> streams = new ConcurrentHashMap<>();
     private final EventLoops loops;
     private final AtomicBoolean closed;
 
-    /** When each address last got a new connection. */
+    /** The {@link System#nanoTime} of the last {@link #reconnect} to each address. */
     private final Map<String, Long> renewedAt;
 
     private final @Nullable SslContext tls;
@@ -55,8 +58,10 @@ public final class MemberChannels implements AutoCloseable {
     private record StreamKey(RaftPeerId member, MethodDescriptor<byte[], byte[]> method) {}
 
     /**
-     * @param tls null: connections are not encrypted
-     * @param identities that of this server's replica of a shard
+     * Creates the channels of a server, addressing shard 0.
+     *
+     * @param tls the TLS configuration, or null for unencrypted connections
+     * @param identities returns the identity of this server's replica of a shard
      */
     public MemberChannels(@Nullable GrpcTlsConfig tls, IntFunction<RecipientId> identities) {
         this.tls = tls == null ? null : GrpcUtil.buildSslContextForClient(tls);
@@ -68,7 +73,7 @@ public final class MemberChannels implements AutoCloseable {
         this.shard = 0;
     }
 
-    /** Uses the same connections, and reaches the replicas of one shard. */
+    /** Creates a view that shares the connections of {@code shared}, but addresses the replicas of the given shard. */
     public MemberChannels(MemberChannels shared, int shard) {
         this.tls = shared.tls;
         this.channels = shared.channels;
@@ -80,9 +85,10 @@ public final class MemberChannels implements AutoCloseable {
     }
 
     /**
-     * Has later calls to an address resolve its name again, and use a new connection. Calls in progress go on.
+     * Makes later calls to an address resolve its host name again and use a new connection. Calls in progress continue.
      *
-     * @return false if nothing was done, because that has happened within the last two seconds
+     * @return false if nothing was done, because there is no channel to the address or it was reconnected within the
+     *     last two seconds
      */
     public boolean reconnect(String address) {
         ManagedChannel channel = channels.get(address);
@@ -95,26 +101,31 @@ public final class MemberChannels implements AutoCloseable {
         return true;
     }
 
-    /** Explains a failed call if the other server runs, but the two do not accept each other. Otherwise empty. */
+    /**
+     * Explains a failed call if the other server is running but has incompatible TLS settings or an incompatible
+     * release. Otherwise returns an empty string.
+     */
     public String refusal(IOException failure) {
         return ConnectionRefusal.explain(failure, tls != null);
     }
 
-    /** Ends the open lines, and keeps the connections. */
+    /** Closes the open {@link PipelinedStream}s, but keeps the connections. */
     public void closeStreams() {
-        lines.values().forEach(PipelinedStream::close);
+        streams.values().forEach(PipelinedStream::close);
     }
 
     public Channel to(RaftPeer member) {
         return to(member.getAddress(), member.getId().toString());
     }
 
-    /** The way to whichever server of this cluster has an address. */
+    /** Returns a channel to whichever member of this cluster is at an address. */
     public Channel to(String address) {
         return to(address, "");
     }
 
-    /** The way to whichever server has an address and this ledger, also in another generation of the cluster. */
+    /**
+     * Returns a channel to whichever server at an address has this ledger, even in another generation of the cluster.
+     */
     public Channel toAnyCluster(String address) {
         RecipientId own = identities.apply(shard);
         Metadata headers = new RecipientId("", own.ledger(), own.member()).headersFor("");
@@ -122,7 +133,11 @@ public final class MemberChannels implements AutoCloseable {
         return to(address, headers);
     }
 
-    /** @param peerId the member's id in Raft; empty if it is not known */
+    /**
+     * Returns a channel to a specific member at an address.
+     *
+     * @param peerId the member's Raft id, or an empty string if it is unknown
+     */
     public Channel to(String address, String peerId) {
         Metadata headers = identities.apply(shard).headersFor(peerId);
         ShardHeader.name(headers, shard);
@@ -134,35 +149,36 @@ public final class MemberChannels implements AutoCloseable {
         if (closed.get()) {
             channel.shutdownNow();
         } else if (channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
-            // By itself it would wait for up to two minutes, also for a member that has just returned.
+            // Otherwise gRPC backs off for up to two minutes, even if the member has just returned.
             channel.resetConnectBackoff();
         }
         return ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(headers));
     }
 
     /**
-     * A call of Raft that the threads of the connection handle on both sides. Each message names its receiver, so the
-     * call does not. Looking up the identity would take a lock that Ratis holds while it closes.
+     * Creates a Raft call that both members handle directly in their event loops. Its headers name no recipient: each
+     * Raft message does that itself, and looking up the identity would need a lock that Ratis holds while closing.
      */
     public <Q, A> ClientCall<Q, A> directCall(RaftPeer follower, MethodDescriptor<Q, A> method) {
         return to(follower.getAddress(), RecipientId.UNKNOWN.headersFor(""))
                 .newCall(method, CallOptions.DEFAULT.withExecutor(Runnable::run));
     }
 
-    /** The open line to a member for one kind of request. */
+    /** Returns the long-lived stream to a member for one method, opening a new one if there is no usable one. */
     public PipelinedStream stream(RaftPeer member, MethodDescriptor<byte[], byte[]> method) {
         StreamKey key = new StreamKey(member.getId(), method);
-        PipelinedStream stream = lines.get(key);
+        PipelinedStream stream = streams.get(key);
         if (stream != null && stream.isUsable()) {
             return stream;
         }
-        if (stream != null && lines.remove(key, stream)) {
+        if (stream != null && streams.remove(key, stream)) {
             stream.close();
         }
-        // A call inherits the context of its thread, and would end with the request that this thread answers.
+        // A gRPC call inherits its thread's context, and would be cancelled with the request that this thread is
+        // handling.
         Context before = Context.ROOT.attach();
         try {
-            return lines.computeIfAbsent(key, unused -> new PipelinedStream(to(member), method));
+            return streams.computeIfAbsent(key, unused -> new PipelinedStream(to(member), method));
         } finally {
             Context.ROOT.detach(before);
         }
@@ -188,7 +204,7 @@ public final class MemberChannels implements AutoCloseable {
         channels.values().forEach(ManagedChannel::shutdownNow);
         long end = System.nanoTime() + CLOSE_NANOS;
         try {
-            // A connection that is just being opened fails loudly if its threads are gone.
+            // Wait before stopping the event loops, or a connection that is being opened would fail noisily.
             for (ManagedChannel channel : channels.values()) {
                 channel.awaitTermination(end - System.nanoTime(), TimeUnit.NANOSECONDS);
             }

@@ -6,30 +6,33 @@ import io.blockdb.base.CorruptionException;
 import java.util.List;
 
 /**
- * How a server wants to get into a cluster. A founder reads it before it forms one, and a leader before it adds the
- * server. A later release may add cases.
+ * States how a server is trying to enter a cluster. A founder reads its peers' intents before forming a cluster, and a
+ * leader reads a server's intent before adding it. Later releases may add cases.
  */
 public sealed interface MemberIntent {
-    /** It is a member, or waits for something else. So others neither form a cluster beside it nor add it again. */
+    /**
+     * The server is already a member, or is waiting for something else. Others must neither form a separate cluster nor
+     * add it again.
+     */
     record None() implements MemberIntent {}
 
-    /** It has chosen the server that is to form the cluster. */
+    /** The server has chosen the named server to form the cluster, and waits for that. */
     record AwaitsFounder(String nodeId) implements MemberIntent {}
 
-    /** It only joins, and none of the servers that it was told to join has a cluster yet. */
+    /** The server only joins existing clusters, and none of the servers at its configured addresses has one yet. */
     record AwaitsCluster(List<String> raftAddresses) implements MemberIntent {}
 
-    /** It has entered a group, and asks the leader to add it. */
+    /** The server has created its Raft group locally, and asks the leader to add it. */
     record AsksToBeAdded() implements MemberIntent {}
 
-    /** Writes it with its length, so that a reader can pass a case that it does not know. */
+    /** Writes this intent with a length prefix, so that a reader can skip an unknown case. */
     default void writeTo(ByteWriter out) {
         ByteWriter value = new ByteWriter(64);
         WireCodec.write(value, MemberIntent.class, this);
         out.sized(value.toBytes());
     }
 
-    /** A case of a later release reads as {@link None}. */
+    /** Reads an intent. An unknown case, from a later release, is returned as {@link None}. */
     static MemberIntent readFrom(ByteReader in) throws CorruptionException {
         byte[] value = in.sized();
         try {

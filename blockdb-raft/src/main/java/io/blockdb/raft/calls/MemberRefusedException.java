@@ -2,7 +2,7 @@ package io.blockdb.raft.calls;
 
 import java.io.IOException;
 
-/** A member has answered, and says why it does not do what it was asked for. */
+/** Thrown if another member responded but rejected the request. The message gives its reason. */
 public final class MemberRefusedException extends IOException {
     private static final long serialVersionUID = 1L;
 

@@ -22,15 +22,18 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call to another member that stays open and carries many requests. A call for each request would cost several times
- * as much. The other member answers the requests in their order.
+ * A long-lived gRPC stream to another member that carries many pipelined requests. A separate call for each request
+ * would cost several times as much. Responses arrive in request order.
  *
- * <p>Threading: any thread. Answers complete in a thread of the connection, which must not wait.
+ * <p>Threading: thread-safe. Response futures complete in a network event loop, so their callbacks must not block.
  */
 public final class PipelinedStream {
 
-    /** A line whose oldest request has waited this long is given up, so that its requests do not pile up. */
-    private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(5);
+    /**
+     * How long the oldest request may be unanswered before the stream counts as unusable, so that requests do not
+     * accumulate.
+     */
+    private static final long STALL_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private static final Executor LATER = CompletableFuture.delayedExecutor(200, TimeUnit.MILLISECONDS, Runnable::run);
 
@@ -46,26 +49,29 @@ public final class PipelinedStream {
         call.request(Integer.MAX_VALUE);
     }
 
-    /** Sends a request. The future fails if the line breaks; the other member may have got the request then. */
+    /**
+     * Sends a request, and returns a future of its response. The future fails if the stream breaks, in which case the
+     * other member may have received the request.
+     */
     public CompletableFuture<byte[]> send(byte[] request) {
-        CompletableFuture<byte[]> answer = new CompletableFuture<>();
+        CompletableFuture<byte[]> response = new CompletableFuture<>();
         synchronized (this) {
-            unanswered.add(new Request(answer, System.nanoTime()));
+            unanswered.add(new Request(response, System.nanoTime()));
             if (broken == null) {
                 call.sendMessage(request);
             }
         }
         failIfBroken();
-        return answer;
+        return response;
     }
 
-    /** Whether further requests can expect an answer. */
+    /** Returns whether the stream is neither broken nor stalled. */
     boolean isUsable() {
         Request oldest = unanswered.peek();
-        return broken == null && (oldest == null || System.nanoTime() - oldest.sentAt() < PATIENCE_NANOS);
+        return broken == null && (oldest == null || System.nanoTime() - oldest.sentAt() < STALL_TIMEOUT_NANOS);
     }
 
-    /** Ends the call, and fails the requests that have no answer. */
+    /** Cancels the stream, and fails the outstanding requests. */
     synchronized void close() {
         if (broken == null) {
             broken = new IOException("the member does not answer");
@@ -83,15 +89,16 @@ public final class PipelinedStream {
     private final class ResponseListener extends ClientCall.Listener<byte[]> {
 
         @Override
-        public void onMessage(byte[] answer) {
+        public void onMessage(byte[] response) {
             Request request = unanswered.poll();
             if (request == null) {
                 return;
             }
-            // Once the line is broken, other threads remove requests too, and the order says nothing.
+            // Once the stream is broken, other threads also remove requests, so this response may belong to another
+            // one.
             Throwable cause = broken;
             if (cause == null) {
-                request.answer().complete(answer);
+                request.answer().complete(response);
             } else {
                 request.answer().completeExceptionally(cause);
             }
@@ -105,44 +112,47 @@ public final class PipelinedStream {
     }
 
     /**
-     * The other end of lines: takes the requests in the thread of the connection, and sends the answers in their order.
+     * Creates the server side of a pipelined stream. It handles requests in the network event loop, and sends the
+     * responses in request order.
      *
-     * @param answers gets the caller's id in Raft, which is empty for an older release, and the request. Its future
+     * @param handler is given the caller's Raft id, which is empty for an older release, and the request. Its future
      *     must not fail
-     * @param needless whether nobody waits for an answer. Such answers are sent together, a moment later
+     * @param mayDelay tests whether nobody is waiting for a response. Such responses are buffered for up to 200 ms, and
+     *     sent together
      */
     public static ServerCallHandler<byte[], byte[]> answering(
-            BiFunction<String, byte[], CompletableFuture<byte[]>> answers, Predicate<byte[]> needless) {
+            BiFunction<String, byte[], CompletableFuture<byte[]>> handler, Predicate<byte[]> mayDelay) {
         return (call, headers) -> {
             String caller = Objects.toString(headers.get(RecipientId.CALLER), "");
             call.sendHeaders(new Metadata());
             call.request(Integer.MAX_VALUE);
             return new ServerCall.Listener<>() {
-                private final List<byte[]> owed = new ArrayList<>();
+                private final List<byte[]> buffered = new ArrayList<>();
 
-                /** Completes once all requests so far have their answers. */
-                private CompletableFuture<?> answered = CompletableFuture.completedFuture(null);
+                /** A future that completes once the responses to all requests so far have been sent or buffered. */
+                private CompletableFuture<?> allResponded = CompletableFuture.completedFuture(null);
 
                 @Override
                 public void onMessage(byte[] request) {
-                    answered = answered.thenAcceptBoth(answers.apply(caller, request), (before, answer) -> owe(answer));
+                    allResponded = allResponded.thenAcceptBoth(
+                            handler.apply(caller, request), (before, response) -> enqueue(response));
                 }
 
-                private void owe(byte[] answer) {
+                private void enqueue(byte[] response) {
                     synchronized (call) {
-                        owed.add(answer);
-                        if (!needless.test(answer)) {
-                            sendOwed();
-                        } else if (owed.size() == 1) {
-                            LATER.execute(this::sendOwed);
+                        buffered.add(response);
+                        if (!mayDelay.test(response)) {
+                            flush();
+                        } else if (buffered.size() == 1) {
+                            LATER.execute(this::flush);
                         }
                     }
                 }
 
-                private void sendOwed() {
+                private void flush() {
                     synchronized (call) {
-                        owed.forEach(call::sendMessage);
-                        owed.clear();
+                        buffered.forEach(call::sendMessage);
+                        buffered.clear();
                     }
                 }
             };

@@ -14,10 +14,10 @@ import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The answers of a streaming call, received ahead of their reader. The iterator of gRPC asks for each answer only when
- * the last one was taken, which costs two changes of thread for each small block.
+ * Reads the responses of a server-streaming call, prefetching them into a bounded buffer. gRPC's own iterator requests
+ * a response only after the previous one was consumed, which costs two thread switches for each small block.
  *
- * <p>Threading: one reader.
+ * <p>Threading: one thread reads the responses.
  */
 public final class PrefetchedResponses implements AutoCloseable {
     private static final int BYTES_MAX = 4 << 20;
@@ -25,9 +25,12 @@ public final class PrefetchedResponses implements AutoCloseable {
     private final ClientCall<byte[], byte[]> call;
 
     @GuardedBy("this")
-    private final Queue<byte[]> answers = new ArrayDeque<>();
+    private final Queue<byte[]> responses = new ArrayDeque<>();
 
-    /** The next answer was asked for if this is below {@link #BYTES_MAX}. */
+    /**
+     * The total size of the buffered responses. The next response has been requested whenever this is below
+     * {@link #BYTES_MAX}.
+     */
     @GuardedBy("this")
     private long bytes;
 
@@ -39,8 +42,8 @@ public final class PrefetchedResponses implements AutoCloseable {
         call.start(
                 new ClientCall.Listener<>() {
                     @Override
-                    public void onMessage(byte[] answer) {
-                        received(answer);
+                    public void onMessage(byte[] response) {
+                        received(response);
                     }
 
                     @Override
@@ -54,9 +57,9 @@ public final class PrefetchedResponses implements AutoCloseable {
         call.request(1);
     }
 
-    private synchronized void received(byte[] answer) {
-        answers.add(answer);
-        bytes += answer.length;
+    private synchronized void received(byte[] response) {
+        responses.add(response);
+        bytes += response.length;
         if (bytes < BYTES_MAX) {
             call.request(1);
         }
@@ -69,13 +72,13 @@ public final class PrefetchedResponses implements AutoCloseable {
     }
 
     /**
-     * The next answer, or null after the last one.
+     * Waits for the next response and returns it, or null after the last one.
      *
      * @throws StatusRuntimeException if the call has failed
      */
     public synchronized byte @Nullable [] next() throws InterruptedIOException {
         try {
-            while (answers.isEmpty() && end == null) {
+            while (responses.isEmpty() && end == null) {
                 wait();
             }
         } catch (InterruptedException e) {
@@ -84,19 +87,19 @@ public final class PrefetchedResponses implements AutoCloseable {
         if (Thread.currentThread().isInterrupted()) {
             throw new InterruptedIOException("this server is stopping");
         }
-        byte[] answer = answers.poll();
-        if (answer != null) {
-            bytes -= answer.length;
-            if (bytes < BYTES_MAX && bytes + answer.length >= BYTES_MAX) {
+        byte[] response = responses.poll();
+        if (response != null) {
+            bytes -= response.length;
+            if (bytes < BYTES_MAX && bytes + response.length >= BYTES_MAX) {
                 call.request(1);
             }
         } else if (end != null && !end.isOk()) {
             throw end.asRuntimeException();
         }
-        return answer;
+        return response;
     }
 
-    /** Ends the call. Otherwise the sender would wait for ever after a failure of the reader. */
+    /** Cancels the call. Without this, the sender would wait for ever if the reader stops early. */
     @Override
     public void close() {
         call.cancel("the reader has stopped", null);

@@ -6,40 +6,40 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 
-/** Waits for the answers of several members, and for no more of them than are needed. */
+/** Waits for responses from several members, but only until enough have arrived. */
 public final class QuorumReplies {
     private QuorumReplies() {}
 
-    /** Returns once enough answers count, or once every member has answered or failed. */
-    public static <T> void await(Collection<CompletableFuture<T>> asked, Predicate<T> counts, int needed) {
+    /** Blocks until {@code needed} responses satisfy {@code counts}, or until every request has completed or failed. */
+    public static <T> void await(Collection<CompletableFuture<T>> requests, Predicate<T> counts, int needed) {
         CompletableFuture<Boolean> enough = new CompletableFuture<>();
         AtomicInteger missing = new AtomicInteger(needed);
-        for (CompletableFuture<T> answer : asked) {
-            CompletableFuture<?> unused = answer.thenAccept(value -> {
+        for (CompletableFuture<T> response : requests) {
+            CompletableFuture<?> unused = response.thenAccept(value -> {
                 if (counts.test(value) && missing.decrementAndGet() == 0) {
                     enough.complete(true);
                 }
             });
         }
         if (needed > 0) {
-            CompletableFuture.anyOf(enough, all(asked)).join();
+            CompletableFuture.anyOf(enough, all(requests)).join();
         }
     }
 
-    /** Completes once every member has answered or failed. */
-    public static CompletableFuture<Boolean> all(Collection<? extends CompletableFuture<?>> asked) {
-        return CompletableFuture.allOf(asked.toArray(CompletableFuture<?>[]::new))
+    /** Returns a future that completes normally once every request has completed or failed. */
+    public static CompletableFuture<Boolean> all(Collection<? extends CompletableFuture<?>> requests) {
+        return CompletableFuture.allOf(requests.toArray(CompletableFuture<?>[]::new))
                 .handle((done, failure) -> true);
     }
 
-    /** Whether a member has answered by now. */
-    public static boolean arrived(CompletableFuture<?> answer) {
-        return answer.isDone() && !answer.isCompletedExceptionally();
+    /** Returns whether a request has already completed successfully. */
+    public static boolean arrived(CompletableFuture<?> response) {
+        return response.isDone() && !response.isCompletedExceptionally();
     }
 
-    /** Why a member has not answered; empty if it has, or still may. */
-    public static String failure(CompletableFuture<?> answer) {
-        return answer.handle((value, failure) -> failure == null ? "" : message(failure))
+    /** Returns the error message of a failed request, or an empty string if it succeeded or is still pending. */
+    public static String failure(CompletableFuture<?> response) {
+        return response.handle((value, failure) -> failure == null ? "" : message(failure))
                 .getNow("");
     }
 

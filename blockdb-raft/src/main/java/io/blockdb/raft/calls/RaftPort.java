@@ -16,16 +16,16 @@ import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.jspecify.annotations.Nullable;
 
-/** Who may do what on the port for the other members. */
+/** Access control and thread assignment for the Raft port, on which members call each other. */
 public final class RaftPort {
-    /** The answer to a call that is meant for another server. The call has had no effect. */
+    /** The status with which a call meant for another server is rejected. Such a call has had no effect. */
     public static final Status STRANGER = Status.NOT_FOUND;
 
     private RaftPort() {}
 
     /**
-     * Pipelined streams and direct appends are answered in the thread of their connection. Returns null for all other
-     * calls, which may wait and get a thread of gRPC.
+     * Chooses the executor for an incoming call. Pipelined streams and direct appends run in the network event loop.
+     * Returns null for all other calls, which may block and run in gRPC's thread pool.
      */
     public static @Nullable Executor executorOf(ServerCall<?, ?> call, Metadata headers) {
         boolean direct = call.getMethodDescriptor().getType() == MethodType.BIDI_STREAMING
@@ -35,10 +35,10 @@ public final class RaftPort {
     }
 
     /**
-     * Fails if the port must not or cannot be opened.
+     * Checks that the Raft port may listen on an address, and that it is free.
      *
-     * @param beyondLoopback whether it may listen on other addresses than the loopback address
-     * @throws IOException with a reason that names the setting to change
+     * @param beyondLoopback whether addresses other than loopback are allowed
+     * @throws IOException if not, with a message that names the setting to change
      */
     public static void check(String host, int port, boolean beyondLoopback) throws IOException {
         InetAddress[] addresses = InetAddress.getAllByName(host);
@@ -58,10 +58,10 @@ public final class RaftPort {
     }
 
     /**
-     * Refuses calls that are meant for another server, and the services with which clients of Ratis write and
-     * reconfigure. BlockDB has its own way for both, which checks what is asked for.
+     * Returns an interceptor that rejects calls meant for another server, and the services through which Ratis clients
+     * write and reconfigure. BlockDB has its own calls for both, which validate the requests.
      *
-     * @param identities that of this server's replica of a shard
+     * @param identities returns the identity of this server's replica of a shard
      */
     public static ServerInterceptor membersOnly(IntFunction<RecipientId> identities) {
         return new ServerInterceptor() {
@@ -80,7 +80,7 @@ public final class RaftPort {
         };
     }
 
-    /** Ends a call. Returns a listener that ignores its messages. */
+    /** Rejects a call with a status, and returns a listener that ignores its messages. */
     public static <Q> ServerCall.Listener<Q> refuse(ServerCall<Q, ?> call, Status status, String reason) {
         call.close(status.withDescription(reason), new Metadata());
         return new ServerCall.Listener<>() {};

@@ -4,15 +4,15 @@ import java.util.Objects;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
 
 /**
- * Who a call between members is meant for. An address is not enough, because another server may have it by now. The
- * receiver refuses a call that is not its own.
+ * Identifies the intended recipient of a call between members. An address is not enough, because another server may
+ * have taken it over. A server rejects calls meant for another recipient.
  *
- * <p>A part that one side does not know is empty and matches everything: a server that has not joined yet has no
- * cluster, and an older release sends nothing.
+ * <p>A component that either side does not know is empty, and matches anything: a server that has not joined yet has no
+ * cluster, and older releases send no components.
  *
- * @param cluster id of the Raft group of shard 0, which changes with each {@code Generation}
- * @param ledger id of the ledger that the call is about
- * @param member the id in Raft
+ * @param cluster the id of shard 0's Raft group, which changes with each {@code Generation}
+ * @param ledger the id of the ledger that the call concerns
+ * @param member the member's Raft id
  */
 public record RecipientId(String cluster, String ledger, String member) {
     public static final RecipientId UNKNOWN = new RecipientId("", "", "");
@@ -21,7 +21,7 @@ public record RecipientId(String cluster, String ledger, String member) {
     private static final Metadata.Key<String> LEDGER = key("blockdb-ledger");
     private static final Metadata.Key<String> MEMBER = key("blockdb-member");
 
-    /** The id in Raft of the member that calls. An older release does not send it. */
+    /** The header with the calling member's Raft id. Older releases do not send it. */
     static final Metadata.Key<String> CALLER = key("blockdb-caller");
 
     private static Metadata.Key<String> key(String name) {
@@ -35,7 +35,7 @@ public record RecipientId(String cluster, String ledger, String member) {
                 Objects.toString(headers.get(MEMBER), ""));
     }
 
-    /** The headers that name a member of this cluster and ledger. */
+    /** Returns the headers for a call from this member to another member of the same cluster and ledger. */
     Metadata headersFor(String otherMember) {
         Metadata headers = new Metadata();
         headers.put(CLUSTER, cluster);
@@ -45,7 +45,9 @@ public record RecipientId(String cluster, String ledger, String member) {
         return headers;
     }
 
-    /** Why this server is not the one that a call is meant for; empty if it is. */
+    /**
+     * Describes how this identity differs from a call's intended recipient, or returns an empty string if it matches.
+     */
     String difference(RecipientId wanted) {
         if (differ(ledger, wanted.ledger)) {
             return "it holds ledger " + ledger + ", not " + wanted.ledger;

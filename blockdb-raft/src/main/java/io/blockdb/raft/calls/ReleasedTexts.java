@@ -5,11 +5,12 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * The English texts by which members up to 0.4.0 decide. Those members read them from this release, so the words never
- * change. This release sends a value beside a text, and reads the text only if the value is missing.
+ * The English messages that releases up to 0.4.0 parse to make decisions. Such members also parse the messages of this
+ * release, so the wording must never change. This release sends a structured value alongside a message, and parses the
+ * message only if that value is missing.
  */
 public final class ReleasedTexts {
-    /** Begins the problem of a server with {@link MemberIntent.AsksToBeAdded}. */
+    /** The start of the status message of a server whose intent is {@link MemberIntent.AsksToBeAdded}. */
     public static final String ASKS_TO_BE_ADDED = "waiting to be added to the cluster";
 
     private static final String BEFORE_FOUNDER = "waiting for ";
@@ -20,17 +21,17 @@ public final class ReleasedTexts {
 
     private ReleasedTexts() {}
 
-    /** Begins the problem of a server with {@link MemberIntent.AwaitsFounder}. */
+    /** Returns the start of the status message of a server whose intent is {@link MemberIntent.AwaitsFounder}. */
     public static String awaitsFounder(String nodeId) {
         return BEFORE_FOUNDER + nodeId + AFTER_FOUNDER;
     }
 
-    /** Begins the problem of a server with {@link MemberIntent.AwaitsCluster}. */
+    /** Returns the start of the status message of a server whose intent is {@link MemberIntent.AwaitsCluster}. */
     public static String awaitsCluster(List<String> raftAddresses) {
         return String.join(", ", raftAddresses) + AFTER_ADDRESSES;
     }
 
-    /** The intent of a server that has sent only its problem. */
+    /** Parses the intent from the status message of a server that sent no structured intent. */
     public static MemberIntent intentOf(String problem) {
         if (problem.startsWith(ASKS_TO_BE_ADDED)) {
             return new MemberIntent.AsksToBeAdded();
@@ -46,7 +47,7 @@ public final class ReleasedTexts {
                 : new MemberIntent.None();
     }
 
-    /** Refuses a call for a shard of which the server has no replica. */
+    /** Returns the message that rejects a call for a shard of which this server has no replica. */
     static String notHeld(int shard) {
         return BEFORE_SHARD + shard;
     }
@@ -55,15 +56,16 @@ public final class ReleasedTexts {
         return String.valueOf(failure.getMessage()).startsWith(BEFORE_SHARD);
     }
 
-    /** Refuses one of the {@link Calls} that the server does not know. */
+    /** Returns the message that rejects one of the {@link Calls} that this server does not implement. */
     static String unknownCall(String name) {
         return BEFORE_CALL + name;
     }
 
     /**
-     * Whether a member has refused a call because its release does not have it yet. Only an older member can answer so.
+     * Returns whether a member rejected a call because its release does not implement it. Only an older member responds
+     * that way.
      *
-     * @param call the interface and its method, such as {@code Source.breaks}
+     * @param call the wire names of the interface and method, such as {@code Source.breaks}
      */
     public static boolean saysUnknownCall(NotServedException refusal, String call) {
         return String.valueOf(refusal.getMessage()).contains(unknownCall(call + " of shard "));

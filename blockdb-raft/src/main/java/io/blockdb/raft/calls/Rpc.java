@@ -14,20 +14,23 @@ import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor.MethodType;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
 
-/** What the gRPC services of the members share: their names, their messages, and their failures. */
+/**
+ * Definitions shared by the gRPC services between members: service names, the marshalling of messages, and the mapping
+ * of failures.
+ */
 public final class Rpc {
-    /** The service with a method for each question that replicas ask each other. */
+    /** The name of the service that has a method for each kind of request between replicas. */
     public static final String MEMBER = "blockdb.Member";
 
-    /** The service through which a member locks keys on the others. */
+    /** The name of the service through which a member locks keys on the others. */
     public static final String LOCKS = "blockdb.Locks";
 
-    /** The method of {@link #MEMBER} that asks who has an address. */
+    /** The name of the {@link #MEMBER} method that asks a server to identify itself. */
     public static final String INFO = "Info";
 
     private Rpc() {}
 
-    /** A method whose requests and answers are plain bytes. */
+    /** Creates the descriptor of a method whose requests and responses are byte arrays. */
     public static MethodDescriptor<byte[], byte[]> method(String service, String name, MethodType type) {
         BytesMarshaller bytes = new BytesMarshaller();
         return MethodDescriptor.newBuilder(bytes, bytes)
@@ -36,19 +39,25 @@ public final class Rpc {
                 .build();
     }
 
-    /** Whether a call asks who has an address. The caller judges the answer. */
+    /**
+     * Returns whether a method skips the check of the recipient. Only {@link #INFO} does, because its caller checks the
+     * identity in the response.
+     */
     static boolean isForAnybody(MethodDescriptor<?, ?> method) {
         return method.getFullMethodName().equals(MEMBER + "/" + INFO);
     }
 
-    /** The answer to a call that has failed. {@link #answered} reads it. */
+    /** Converts an exception into the gRPC status that is sent to the caller, where {@link #answered} decodes it. */
     public static StatusRuntimeException failure(Exception e) {
         return (e instanceof MemberRefusedException ? Status.FAILED_PRECONDITION : Status.ABORTED)
                 .withDescription(String.valueOf(e.getMessage()))
                 .asRuntimeException();
     }
 
-    /** What a server answered, or why it did not. */
+    /**
+     * Converts the failure of a gRPC call into an exception: the error that the server reported, or the reason why it
+     * did not respond.
+     */
     public static IOException answered(Channel server, Throwable failure) {
         Status status = Status.fromThrowable(failure);
         String description = status.getDescription();
@@ -65,7 +74,7 @@ public final class Rpc {
                 failure);
     }
 
-    /** Messages are arrays of bytes. gRPC copies them once, because their length is known. */
+    /** Marshals messages as byte arrays. Their length is known, so gRPC copies them only once. */
     private static final class BytesMarshaller implements MethodDescriptor.Marshaller<byte[]> {
         @Override
         public InputStream stream(byte[] value) {

@@ -11,17 +11,22 @@ import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
 import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 
-/** Leads a call of {@link Rpc#MEMBER} to the replica of a shard. A call without the header is for shard 0. */
+/**
+ * Routes calls of the {@link Rpc#MEMBER} service to a shard's replica, by a gRPC header with the shard number. A call
+ * without the header is for shard 0.
+ */
 public final class ShardHeader {
     private static final Metadata.Key<String> KEY = Metadata.Key.of("blockdb-shard", Metadata.ASCII_STRING_MARSHALLER);
 
-    /** The trailer of a refusal, with the shard of which the server has no replica. */
+    /**
+     * The trailer that marks a rejection because the server has no replica of the shard. Its value is the shard number.
+     */
     private static final Metadata.Key<String> NOT_HELD =
             Metadata.Key.of("blockdb-shard-not-held", Metadata.ASCII_STRING_MARSHALLER);
 
     private ShardHeader() {}
 
-    /** Whether a call has failed because the server has no replica of its shard. */
+    /** Returns whether a call failed because the server has no replica of the requested shard. */
     public static boolean isNotHeld(IOException failure) {
         Metadata trailers = Status.trailersFromThrowable(failure);
         return (trailers != null && trailers.containsKey(NOT_HELD)) || ReleasedTexts.saysNotHeld(failure);
@@ -37,7 +42,11 @@ public final class ShardHeader {
         return Integer.parseInt(Objects.requireNonNullElse(headers.get(KEY), "0"));
     }
 
-    /** One service for all shards. The map may change, and must have shard 0. */
+    /**
+     * Returns one service that dispatches each call to the service of its shard.
+     *
+     * @param services the service of each local replica, by shard. The map may change, and must contain shard 0
+     */
     public static ServerServiceDefinition dispatching(Map<Integer, ServerServiceDefinition> services) {
         ServerServiceDefinition.Builder all = ServerServiceDefinition.builder(Rpc.MEMBER);
         Objects.requireNonNull(services.get(0))
@@ -63,7 +72,7 @@ public final class ShardHeader {
             return new SimpleForwardingServerCallListener<Q>(handler.startCall(call, headers)) {
                 private boolean refused;
 
-                /** A stream may stay open for longer than the replica. */
+                /** Rejects further messages once the replica is gone or replaced, since a stream can outlive it. */
                 @Override
                 public void onMessage(Q message) {
                     if (service.equals(services.get(shard)) || method.getType().clientSendsOneMessage()) {
@@ -80,7 +89,7 @@ public final class ShardHeader {
     private static void refuse(ServerCall<?, ?> call, int shard) {
         Metadata trailers = new Metadata();
         trailers.put(NOT_HELD, Integer.toString(shard));
-        synchronized (call) { // A stream may be sending its late answers.
+        synchronized (call) { // A pipelined stream may be sending its buffered responses.
             call.close(Status.ABORTED.withDescription(ReleasedTexts.notHeld(shard)), trailers);
         }
     }

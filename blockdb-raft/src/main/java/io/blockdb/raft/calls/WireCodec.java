@@ -21,13 +21,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes the arguments and results of {@link Calls}. The declared type decides how bytes are read, so the sender
- * cannot choose a class.
+ * Encodes the arguments and results of {@link Calls}. Decoding is driven by the declared type, so the sender cannot
+ * choose which class is instantiated.
  *
- * <p>Every value begins with 0 for null and 1 otherwise. A record is the number of its components and then each of
- * them. A sealed interface is the simple name of its record and then the record. An enum is its name, an optional its
- * value or null, and a list its size and then its items. Members of different releases call each other, so a released
- * method and its records never change.
+ * <p>Every value begins with 0 for null and 1 otherwise. A record is encoded as its number of components, followed by
+ * the components. A sealed interface is the simple name of the implementing record, followed by that record. An enum is
+ * its name, an optional is its value or null, and a list is its size followed by its items. Members of different
+ * releases call each other, so a released method and its records must never change.
  */
 public final class WireCodec {
     private static final ClassValue<RecordComponent[]> COMPONENTS = new ClassValue<>() {

@@ -10,26 +10,32 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The time that the members agree on. All replicas of a server use it, for the times of blocks and for expiry.
+ * A clock that shows the time on which the cluster's members agree. All replicas of a server use it for block
+ * timestamps and expiry.
  *
- * <p>It is the server's own clock if the last {@link ClockVote} has confirmed that. Otherwise, and if that clock has
- * jumped since, the monotonic clock continues the time of the vote.
+ * <p>It follows the server's own clock if the last {@link ClockVote} confirmed that clock. Otherwise, or if that clock
+ * has jumped since, it extrapolates the voted time with the monotonic clock.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class AgreedClock implements Environment.Clock {
     private static final String ADVICE = ". Set the wrong clock, and restart its server";
 
     private final Environment.Clock own;
 
-    /** Null until a vote has had a result. */
+    /** The result of the last successful vote, or null if there has been none. */
     private volatile @Nullable VotedTime voted;
 
     private volatile String refusal = "waiting until a majority of the members has compared their clocks";
     private volatile @Nullable String doubt;
     private volatile String deviation = "";
 
-    /** @param tolerance how far the own clock may be from this time and still be used; negative if it is outvoted */
+    /**
+     * The agreed time at one instant of the monotonic clock.
+     *
+     * @param tolerance how far, in microseconds, the server's own clock may deviate from the agreed time and still be
+     *     used; negative if that clock was outvoted
+     */
     private record VotedTime(long micros, long nanos, long tolerance) {
         long at(long laterNanos) {
             return micros + TimeUnit.NANOSECONDS.toMicros(laterNanos - nanos);
@@ -40,7 +46,7 @@ public final class AgreedClock implements Environment.Clock {
         this.own = own;
     }
 
-    /** Returns options whose clock is an agreed one. Options that have one keep it. */
+    /** Returns the options with their clock wrapped in an {@code AgreedClock}, unless it already is one. */
     public static Options install(Options options) {
         Environment given = options.environment();
         return given.clock() instanceof AgreedClock
@@ -49,7 +55,7 @@ public final class AgreedClock implements Environment.Clock {
                         new Environment(given.fileSystem(), new AgreedClock(given.clock()), given.randomness()));
     }
 
-    /** The clock with which this server votes. */
+    /** Returns the server's own clock, with which it votes. */
     public Environment.Clock own() {
         return own;
     }
@@ -80,28 +86,34 @@ public final class AgreedClock implements Environment.Clock {
         return doubt;
     }
 
-    /** Whether the time in use is that of this server's clock. */
+    /** Returns whether the agreed time currently comes from the server's own clock. */
     public boolean isOwn() {
         VotedTime last = voted;
         return last == null || Math.abs(own.micros() - last.at(System.nanoTime())) <= last.tolerance();
     }
 
-    /** Whether a vote has had a result since the start. Until then, nobody has checked the time. */
+    /** Returns whether a vote has succeeded since startup. Until then, the time is unchecked. */
     public boolean isSet() {
         return voted != null;
     }
 
-    /** Why no block may get this time; empty if one may. */
+    /** Returns why this clock must not be used to timestamp blocks, or an empty string if it may be. */
     public String refusal() {
         return refusal;
     }
 
-    /** How far this server's clock is from the one that it follows, and what to do; empty if it follows its own. */
+    /**
+     * Describes how far the server's own clock is from the clock that it follows instead, with advice. Returns an empty
+     * string if it follows its own.
+     */
     public String deviation() {
         return deviation;
     }
 
-    /** What is wrong with this server's clock, and what to do; empty if nothing is. */
+    /**
+     * Describes a jump or deviation of the server's own clock, with advice. Returns an empty string if there is
+     * neither.
+     */
     public String warning() {
         long jump = own.jumpMicros();
         return jump == 0
@@ -112,8 +124,8 @@ public final class AgreedClock implements Environment.Clock {
     }
 
     /**
-     * Accepts a jump of this server's clock if another member has the new time. A machine that was paused would
-     * otherwise vote for the time at which it stopped.
+     * Accepts a jump of the server's own clock if another member's clock is within {@code skew} microseconds of the new
+     * time. Otherwise a machine that was suspended would keep voting for the time at which it stopped.
      */
     public void confirmJump(List<ClockReading> others, long skew) {
         long jump = own.jumpMicros();
@@ -124,11 +136,11 @@ public final class AgreedClock implements Environment.Clock {
     }
 
     /**
-     * Takes a vote. Nothing changes unless a majority has answered.
+     * Updates the agreed time from the members' clock readings. Does nothing unless they come from a majority.
      *
-     * @param readings this server's first
+     * @param readings the readings, this server's first
      * @param nanos the {@link System#nanoTime} to which the readings refer
-     * @param members the number of all members
+     * @param members the total number of members
      * @param skew how much two clocks may differ and still agree, in microseconds
      */
     public synchronized void vote(List<ClockReading> readings, long nanos, int members, long skew) {
@@ -148,7 +160,8 @@ public final class AgreedClock implements Environment.Clock {
         ClockReading mine = readings.get(0);
         boolean confirmed = chosen.distance(mine) <= skew && (chosen.equals(mine) || ofMajority.isEmpty());
         VotedTime last = voted;
-        // A slow answer has a wide range, and so does not move the time.
+        // Stay as close as possible to the previous time, so that the wide interval of a slow response does not move
+        // it.
         long time = (confirmed ? mine : chosen).nearestTo(last == null ? mine.earliest() : last.at(nanos));
         voted = new VotedTime(time, nanos, confirmed ? skew : -1);
         doubt = ofMajority.isPresent() ? null : describe(readings) + ADVICE;

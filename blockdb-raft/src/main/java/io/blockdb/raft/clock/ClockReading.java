@@ -3,28 +3,29 @@ package io.blockdb.raft.clock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a member's clock says at the moment of a vote. It is a range, because the answer took time. All times are in
- * microseconds since the Unix epoch.
+ * A member's clock at the instant of a vote. The reading is an interval, because the response took time. All times are
+ * in microseconds since the Unix epoch.
  *
- * @param member its name
- * @param earliest its clock says at least this
- * @param latest its clock says at most this
- * @param agreed the last agreed time, continued by its monotonic clock; null if it has had none since its start
- * @param newestBlock the time of its newest block; 0 if that is not known
+ * @param member the member's name
+ * @param earliest the lower bound of the reading
+ * @param latest the upper bound of the reading
+ * @param agreed the member's last agreed time, extrapolated with its monotonic clock; null if it has had none since
+ *     startup
+ * @param newestBlock the timestamp of the member's newest block, or 0 if that is unknown
  */
 public record ClockReading(
         String member, long earliest, long latest, @Nullable Long agreed, long newestBlock) {
-    /** The time in this range that is nearest to another one. */
+    /** Returns the point of this interval that is nearest to a time. */
     long nearestTo(long time) {
         return Math.max(earliest, Math.min(latest, time));
     }
 
-    /** How far this clock is from a time, at least. */
+    /** Returns the distance in microseconds from this interval to a time, or 0 if it contains the time. */
     long distance(long time) {
         return Math.abs(nearestTo(time) - time);
     }
 
-    /** How far this clock is from another one, at least. */
+    /** Returns the distance in microseconds between two intervals, or 0 if they overlap. */
     long distance(ClockReading other) {
         return distance(other.nearestTo(earliest));
     }

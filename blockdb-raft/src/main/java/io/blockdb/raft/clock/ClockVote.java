@@ -8,28 +8,37 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * Chooses the clock that a member follows. docs/internals/decisions/cluster.md has the rules.
+ * Chooses which member's clock this member follows. The rules are in docs/internals/decisions/cluster.md.
  *
- * @param readings the clocks of the members that have answered, that of this member first
- * @param members the number of all members
+ * @param readings the clock readings of the members that responded, this member's first
+ * @param members the total number of members
  * @param skew how much two clocks may differ and still agree, in microseconds
  */
 record ClockVote(List<ClockReading> readings, int members, long skew) {
-    /** A clock that is off by this much is inexact, and no reason to refuse writes. */
+    /** The clock error, in microseconds, up to which a clock counts as merely inexact, and writes continue. */
     private static final long INEXACT = TimeUnit.SECONDS.toMicros(10);
 
-    /** A restart may take this long. A clock in the wrong time zone is off by more. */
+    /**
+     * The longest downtime, in microseconds, that is assumed for a restart of all members. A clock in the wrong time
+     * zone is off by more.
+     */
     private static final long RESTART = TimeUnit.MINUTES.toMicros(30);
 
-    /** A clock that agrees with a majority; if possible, that of this member. */
+    /**
+     * Returns a clock that agrees with a majority of the members, preferring this member's, or empty if there is none.
+     */
     Optional<ClockReading> ofMajority() {
         return nearMajority(skew).findFirst();
     }
 
-    /** The clock to follow if no majority agrees. */
+    /**
+     * Returns the clock to follow if no majority agrees, or empty if none is plausible. It prefers a clock near the
+     * last agreed time, then a roughly agreeing majority, and after a full restart a clock shortly after the newest
+     * block.
+     */
     Optional<ClockReading> plausible() {
         long tolerance = Math.max(skew, INEXACT);
-        // The monotonic clock of a paused machine falls behind, but none leaps ahead.
+        // Take the maximum: a suspended machine's monotonic clock falls behind, but none jumps ahead.
         Optional<Long> agreed = readings.stream()
                 .map(ClockReading::agreed)
                 .filter(Objects::nonNull)
@@ -55,7 +64,10 @@ record ClockVote(List<ClockReading> readings, int members, long skew) {
                 .min(Comparator.comparingLong(clock -> clock.distance(time)));
     }
 
-    /** Empty also if two different clocks fit, because either may be the wrong one. */
+    /**
+     * Returns a clock that shows a time shortly after the newest block. Returns empty if there is none, or if two such
+     * clocks disagree, because either could be wrong.
+     */
     private Optional<ClockReading> soonAfterNewestBlock() {
         long block =
                 readings.stream().mapToLong(ClockReading::newestBlock).max().orElse(0);

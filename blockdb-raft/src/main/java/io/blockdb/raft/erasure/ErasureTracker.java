@@ -22,15 +22,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds out on which members an erased value is gone. A member that is asked also begins to delete it from its Raft
- * log.
+ * Determines which members have removed an erased value from both their ledger and their Raft log. Querying a member
+ * also prompts it to purge the value from its log.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class ErasureTracker {
     private static final Logger LOG = LoggerFactory.getLogger(ErasureTracker.class);
-    private static final long ANSWER_MILLIS = 2_000;
-    private static final long STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+    private static final long RESPONSE_TIMEOUT_MILLIS = 2_000;
+    private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
     private static final int OVERWRITTEN = 1;
     private static final int PURGED = 2;
 
@@ -57,10 +57,10 @@ public final class ErasureTracker {
     }
 
     /**
-     * An erasure.
+     * A request for the progress of one erasure on a member.
      *
-     * @param sequence of its entry in {@code _erasures}
-     * @param index no later entry of the Raft log holds the value
+     * @param sequence the sequence number of the erasure's entry in {@code _erasures}
+     * @param index a Raft log index after which no entry contains the value
      */
     record StatusRequest(long sequence, long index) {
         byte[] encode() {
@@ -79,50 +79,53 @@ public final class ErasureTracker {
         }
     }
 
-    /** How far this member has carried out an erasure. */
+    /**
+     * Handles another member's {@link StatusRequest}. Returns one byte of flags that say whether this member has
+     * overwritten the value and purged its log.
+     */
     public byte[] answer(byte[] request) throws IOException {
         return new byte[] {(byte) state(StatusRequest.decode(request))};
     }
 
-    private int state(StatusRequest asked) {
+    private int state(StatusRequest statusRequest) {
         LedgerStateMachine machine = stateMachine.get();
-        AppliedPoint reached = machine == null ? null : machine.applied();
-        if (reached == null || reached.index() < asked.index()) {
+        AppliedPoint applied = machine == null ? null : machine.applied();
+        if (applied == null || applied.index() < statusRequest.index()) {
             return 0;
         }
-        boolean purged = !purge.holds(asked.index());
+        boolean purged = !purge.holds(statusRequest.index());
         if (!purged) {
-            purge.eraseSoon(asked.index());
+            purge.eraseSoon(statusRequest.index());
         }
-        return (engine.get().isOverwritten(asked.sequence()) ? OVERWRITTEN : 0) | (purged ? PURGED : 0);
+        return (engine.get().isOverwritten(statusRequest.sequence()) ? OVERWRITTEN : 0) | (purged ? PURGED : 0);
     }
 
     /**
-     * Waits until all members that answer have carried out an erasure, which this member has applied, or until the time
-     * is over.
+     * Waits until all reachable members have completed an erasure, or the timeout expires, and returns each member's
+     * progress. This member must already have applied the erasure.
      *
-     * @param sequence of its entry in {@code _erasures}
+     * @param sequence the sequence number of the erasure's entry in {@code _erasures}
      */
     public List<MemberErasure> await(long sequence, long millis) {
         LedgerStateMachine machine = stateMachine.get();
         AppliedPoint erased = machine == null ? null : machine.erased();
-        StatusRequest asked = new StatusRequest(sequence, erased == null ? -1 : erased.index());
+        StatusRequest statusRequest = new StatusRequest(sequence, erased == null ? -1 : erased.index());
         long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
-        List<CompletableFuture<MemberErasure>> answers = new ArrayList<>();
+        List<CompletableFuture<MemberErasure>> results = new ArrayList<>();
         for (RaftPeer peer : group.members().all()) {
-            answers.add(CompletableFuture.supplyAsync(() -> await(peer, asked, end), workers));
+            results.add(CompletableFuture.supplyAsync(() -> await(peer, statusRequest, end), workers));
         }
-        return answers.stream().map(CompletableFuture::join).toList();
+        return results.stream().map(CompletableFuture::join).toList();
     }
 
-    private MemberErasure await(RaftPeer peer, StatusRequest asked, long end) {
+    private MemberErasure await(RaftPeer peer, StatusRequest statusRequest, long end) {
         String nodeId = Voter.nameOf(peer.getId());
         for (; ; ) {
             int state;
             try {
                 state = group.isSelf(peer)
-                        ? state(asked)
-                        : MemberService.erased(channels.to(peer), asked.encode(), ANSWER_MILLIS)[0];
+                        ? state(statusRequest)
+                        : MemberService.erased(channels.to(peer), statusRequest.encode(), RESPONSE_TIMEOUT_MILLIS)[0];
             } catch (IOException e) {
                 LOG.debug("{} does not say whether it has erased a value: {}", nodeId, e.toString());
                 return new MemberErasure(nodeId, false, false, false);
@@ -131,7 +134,7 @@ public final class ErasureTracker {
             if (known.done() || System.nanoTime() - end >= 0) {
                 return known;
             }
-            LockSupport.parkNanos(STEP_NANOS);
+            LockSupport.parkNanos(POLL_NANOS);
         }
     }
 }

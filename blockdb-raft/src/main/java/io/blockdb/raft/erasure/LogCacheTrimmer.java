@@ -13,11 +13,11 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.util.LifeCycle;
 
 /**
- * Keeps the cache of a Raft log within its {@link LogMemory}: once a second, and whenever a file's worth of entries was
- * applied. The open file cannot be evicted. If a long entry has made it oversized, the leader appends an empty entry,
- * with which every member begins a new file.
+ * Keeps a Raft log's entry cache within its {@link LogMemory} limits. It trims once a second, and whenever a segment's
+ * worth of entries has been applied. The open segment cannot be evicted. If a large entry has made it oversized, the
+ * leader appends an empty entry, which makes every member start a new segment.
  *
- * <p>Threading: any thread. No method blocks.
+ * <p>Threading: thread-safe. No method blocks.
  */
 final class LogCacheTrimmer {
     private final ReplicationGroup group;
@@ -27,10 +27,13 @@ final class LogCacheTrimmer {
     private final AtomicLong appliedSinceTrim = new AtomicLong();
     private final AtomicBoolean running = new AtomicBoolean();
 
-    /** Whether the last trim found the open file oversized. It can be evicted once the next entry is applied. */
+    /**
+     * Whether the last trim found the open segment oversized. That segment can be evicted once the next entry is
+     * applied.
+     */
     private volatile boolean oversized;
 
-    /** The last empty entry. Only for {@link #trim}. */
+    /** The future of the most recently proposed empty entry. Accessed only by {@link #trim}. */
     private CompletableFuture<Void> emptyEntry = CompletableFuture.allOf();
 
     LogCacheTrimmer(ReplicationGroup group, Proposer proposer, LogMemory limits, Executor workers) {
@@ -40,14 +43,14 @@ final class LogCacheTrimmer {
         this.workers = workers;
     }
 
-    /** Called after an entry of this many bytes was applied. */
+    /** Counts the size of an applied entry, and starts a trim if one is due. */
     void applied(long bytes) {
         if (appliedSinceTrim.addAndGet(bytes) >= limits.segmentBytes() || oversized) {
             trimSoon();
         }
     }
 
-    /** Trims in a worker, unless one is doing so. */
+    /** Starts a trim in a worker thread, unless one is running. */
     void trimSoon() {
         if (!running.compareAndSet(false, true)) {
             return;

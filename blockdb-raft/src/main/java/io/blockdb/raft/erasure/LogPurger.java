@@ -26,28 +26,37 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deletes the part of this member's Raft log that its ledger has: now and then, and at once if it holds an erased
- * value. Between purges, its {@link LogCacheTrimmer} frees the memory of such entries.
+ * Purges the applied prefix of this member's Raft log: periodically, and promptly if it contains an erased value.
+ * Between purges, a {@link LogCacheTrimmer} evicts applied entries from memory.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class LogPurger {
     private static final Logger LOG = LoggerFactory.getLogger(LogPurger.class);
 
-    /** The log is purged after {@link #entriesMax} entries or these bytes, or after this time if it has any entry. */
-    private static final long BYTES = 256L << 20;
+    /**
+     * The applied bytes after which the log is purged. It is also purged after {@link #entriesMax} entries, or after
+     * {@link #PURGE_SECONDS} if any entry was applied.
+     */
+    private static final long PURGE_BYTES = 256L << 20;
 
-    private static final long SECONDS = 600;
+    private static final long PURGE_SECONDS = 600;
 
-    /** The ledger is synced after this number of entries or bytes, so that a purge finds little left to sync. */
+    /**
+     * The number of applied entries after which the ledger is synced, so that a purge has little left to sync.
+     * {@link #SYNC_BYTES} has the same effect.
+     */
     private static final long SYNC_ENTRIES = 2_000;
 
     private static final long SYNC_BYTES = 8 << 20;
 
-    /** How long the leader keeps an erased value for members that have not copied the log behind it yet. */
-    private static final long OTHERS_NANOS = TimeUnit.SECONDS.toNanos(5);
+    /**
+     * How long one attempt to purge an erased value waits, on the leader, for lagging followers to replicate the log
+     * past it.
+     */
+    private static final long FOLLOWER_WAIT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    private static final long STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+    private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
     private final ReplicationGroup group;
     private final Proposer proposer;
@@ -61,12 +70,12 @@ public final class LogPurger {
             .retryAfter(Duration.ofSeconds(1), Duration.ofSeconds(4))
             .overdueAfter(Duration.ofHours(1));
 
-    /** The highest argument of {@link #eraseSoon} since the last step. */
+    /** The highest log index passed to {@link #eraseSoon} since the last step, or -1 if there was none. */
     private final AtomicLong requested = new AtomicLong(-1);
 
     private long syncedIndex;
 
-    /** {@link LedgerStateMachine#bytesSinceSnapshot} at the last sync. */
+    /** The value of {@link LedgerStateMachine#bytesSinceSnapshot} at the last sync of the ledger. */
     private long syncedBytes;
 
     private long purgedIndex;
@@ -93,12 +102,15 @@ public final class LogPurger {
         return duty;
     }
 
-    /** Called after a proposal of this many bytes was applied. Returns at once. */
+    /** Reports the size of an applied proposal, which may start a trim of the log cache. Does not block. */
     public void applied(long bytes) {
         cacheTrimmer.applied(bytes);
     }
 
-    /** Takes a step in a worker, unless one is running. Called once a second while this member serves. */
+    /**
+     * Starts a cache trim and a purge step in worker threads, unless they are running. Called once a second while this
+     * member serves.
+     */
     public void tick() {
         cacheTrimmer.trimSoon();
         if (running.compareAndSet(false, true)) {
@@ -121,8 +133,9 @@ public final class LogPurger {
         long entries = point.index() - purgedIndex;
         long seconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - purgedAt);
         long bytes = machine.bytesSinceSnapshot();
-        boolean due = entries >= entriesMax || bytes >= BYTES || (entries > 0 && seconds >= SECONDS);
-        // The snapshot before a purge syncs the ledger in the applying thread, on all members at about the same time.
+        boolean due = entries >= entriesMax || bytes >= PURGE_BYTES || (entries > 0 && seconds >= PURGE_SECONDS);
+        // Sync in advance. The snapshot before a purge syncs in the apply thread, and would stall all members at about
+        // the same time.
         if (due || point.index() - syncedIndex >= SYNC_ENTRIES || Math.abs(bytes - syncedBytes) >= SYNC_BYTES) {
             machine.syncLedger();
             syncedIndex = point.index();
@@ -142,13 +155,13 @@ public final class LogPurger {
         return StepResult.moreIf(holds(index));
     }
 
-    /** Whether the log may hold a value that was erased. */
+    /** Returns whether the Raft log, or a copy of it, may still contain an erased value. */
     public boolean holdsErased() {
         AppliedPoint erased = erased();
         return erased != null && holds(erased.index());
     }
 
-    /** Whether the log, its files or a copy of them may have an entry at or before an index. */
+    /** Returns whether the log, its files or a copy of them may still contain an entry at or before an index. */
     boolean holds(long index) {
         RaftServer.Division division = group.division();
         if (division == null) {
@@ -170,20 +183,23 @@ public final class LogPurger {
         }
     }
 
-    /** As {@link LedgerStateMachine#erased}. */
+    /**
+     * Returns a point in the Raft log after which no entry contains an erased value, or null if nothing was ever erased
+     * or the state machine does not exist.
+     */
     public @Nullable AppliedPoint erased() {
         LedgerStateMachine machine = stateMachine.get();
         return machine == null ? null : machine.erased();
     }
 
     /**
-     * Begins to delete erased values from the log, if it holds any; returns at once.
+     * Starts purging erased values from the log, if it contains any. Does not block.
      *
-     * @param asked an applied entry up to which another member wants the log gone. One that has restarted or joined
-     *     does not know where the erasure was, and names a later entry
+     * @param index an applied log index up to which another member requests the purge. A member that has restarted or
+     *     joined since the erasure does not know its exact index, and names a later one
      */
-    void eraseSoon(long asked) {
-        requested.accumulateAndGet(asked, Math::max);
+    void eraseSoon(long index) {
+        requested.accumulateAndGet(index, Math::max);
         tick();
     }
 
@@ -195,24 +211,25 @@ public final class LogPurger {
         }
         copies.deleteAll();
         OpenLogFile.close(division.getRaftLog(), index);
-        // Appends an entry, so that the log does not become empty.
+        // Append an entry, so that the purge does not leave the log empty.
         proposer.proposeNothing().join();
-        AppliedPoint reached = machine.applied();
-        if (reached != null && othersReach(reached.index())) {
+        AppliedPoint applied = machine.applied();
+        if (applied != null && awaitFollowers(applied.index())) {
             group.compactLog();
         }
     }
 
     /**
-     * Waits until the members that answer have the log up to an index. Those that lack it would have to fetch blocks.
+     * Waits until the reachable followers have replicated the log up to an index, and returns false on timeout. A
+     * follower that lacks purged entries would have to fetch blocks instead.
      */
-    private boolean othersReach(long index) {
+    private boolean awaitFollowers(long index) {
         long begin = System.nanoTime();
         while (isAnyBehind(index)) {
-            if (System.nanoTime() - begin > OTHERS_NANOS) {
+            if (System.nanoTime() - begin > FOLLOWER_WAIT_NANOS) {
                 return false;
             }
-            LockSupport.parkNanos(STEP_NANOS);
+            LockSupport.parkNanos(POLL_NANOS);
         }
         return true;
     }

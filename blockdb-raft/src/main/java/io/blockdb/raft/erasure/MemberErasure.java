@@ -1,15 +1,15 @@
 package io.blockdb.raft.erasure;
 
 /**
- * How far a member has carried out an erasure.
+ * The progress of an erasure on one member.
  *
- * @param nodeId its name
- * @param reachable whether it answers; if not, the rest is false, because nothing is known
- * @param overwritten whether its ledger no longer holds the value
- * @param purged whether its Raft log no longer holds the value
+ * @param nodeId the member's name
+ * @param reachable whether the member responded. If not, the other flags are false because its state is unknown
+ * @param overwritten whether its ledger no longer contains the value
+ * @param purged whether its Raft log no longer contains the value
  */
 public record MemberErasure(String nodeId, boolean reachable, boolean overwritten, boolean purged) {
-    /** Whether the value is gone there. */
+    /** Returns whether the value is gone from both the member's ledger and its Raft log. */
     public boolean done() {
         return overwritten && purged;
     }

@@ -18,21 +18,27 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One member's share of the cluster's lock manager. It takes the locks of this member's transactions on all members, in
- * the steps that the package comment describes, and accepts the lock connections of the others.
+ * One member's part of the cluster's lock manager. It acquires the locks of this member's transactions on all members,
+ * in the three steps that the package comment describes, and accepts the other members' lock connections.
  *
- * <p>Threading: one thread at a time calls {@link #tick}, and any thread the other methods. No method waits.
+ * <p>Threading: one thread at a time calls {@link #tick}. The other methods are thread-safe. No method blocks.
  */
 public final class ClusterLocks implements DistributedLocks {
-    /** The time between two calls of {@link #tick}. A process that pauses misses ticks, and so blames nobody else. */
+    /**
+     * The interval between calls of {@link #tick}. Timeouts are counted in ticks, so a process that was paused does not
+     * time out other members when it resumes.
+     */
     public static final long TICK_MILLIS = 250;
 
     /**
-     * How long a transaction waits for a member after the arbiter has granted its lock, and for the reply to a ping.
+     * The timeout, in ticks, for a member's reply to a ping, or to a lock request that the arbiter has already granted.
      */
     static final int REPLY_TICKS = 4;
 
-    /** How long a connection may be silent before its locks end. It is half of the time that their waiters wait. */
+    /**
+     * The lease, in ticks: how long a connection may be silent before its locks are released. It is half the time that
+     * a waiter waits for a lock.
+     */
     static final int LEASE_TICKS = 20;
 
     private final LockHost host;
@@ -41,15 +47,17 @@ public final class ClusterLocks implements DistributedLocks {
     private final Map<LockOwner, LockHolder> holders = new ConcurrentHashMap<>();
     private final Set<Acquisition> acquisitions = ConcurrentHashMap.newKeySet();
 
-    /** By member id. A member gets a link with the first lock. */
+    /** The outgoing lock connections, by Raft id. They are created when this member first takes a lock. */
     private final Map<String, LockLink> links = new ConcurrentHashMap<>();
 
     private final Set<LockSession> sessions = ConcurrentHashMap.newKeySet();
     private volatile boolean closed;
 
     /**
-     * @param executor continues a transaction that has got its lock; it rejects no task
-     * @param foreignBytesMax how much memory the locks of other members may take here
+     * Creates the lock manager of one member.
+     *
+     * @param executor resumes a transaction that has acquired its lock; it must not reject tasks
+     * @param foreignBytesMax the most memory that other members' locks may use on this member
      */
     public ClusterLocks(LockHost host, Executor executor, long foreignBytesMax) {
         this.host = host;
@@ -79,19 +87,22 @@ public final class ClusterLocks implements DistributedLocks {
         return acquisition.result;
     }
 
-    /** A request in the queue of a member that was the arbiter when the request was made. */
+    /**
+     * A lock request that waits in the queue of the arbiter, the member that orders all requests. The arbiter may have
+     * changed since.
+     */
     private record Queued(String arbiter, LockTicket ticket) {}
 
-    /** The progress of one lock through the three steps. */
+    /** The acquisition of one lock: queueing at the arbiter, locking on all members, and catching up. */
     private final class Acquisition {
         final CompletableFuture<Boolean> result = new CompletableFuture<>();
         private final LockHolder holder;
         private final LockTarget key;
 
-        /** Null once the arbiter has granted the lock. */
+        /** The request that waits at the arbiter, or null once it has its reply. */
         private volatile @Nullable Queued queued;
 
-        /** The replies of step 2; null before it. */
+        /** The members' replies to {@link #enforce}, or null until the arbiter has granted the lock. */
         private volatile @Nullable List<CompletableFuture<OptionalLong>> replies;
 
         private final AtomicInteger replyTicks = new AtomicInteger();
@@ -101,7 +112,9 @@ public final class ClusterLocks implements DistributedLocks {
             this.key = key;
         }
 
-        /** Step 1. It is repeated if the arbiter changes or its connection ends. */
+        /**
+         * Step 1: queues for the lock at the arbiter. This is repeated if the arbiter changes or its connection ends.
+         */
         void queue() {
             if (holder.released) {
                 result.completeExceptionally(new CancellationException("the request for a lock was withdrawn"));
@@ -134,7 +147,10 @@ public final class ClusterLocks implements DistributedLocks {
             }
         }
 
-        /** Step 2. A member that does not respond also gets the request, in case it is merely slow. */
+        /**
+         * Step 2: locks the key on all members, ahead of their queues. An unresponsive member is not awaited, but still
+         * gets the request in case it is merely slow.
+         */
         private void enforce() {
             holder.keys.add(key);
             List<CompletableFuture<OptionalLong>> sent = new ArrayList<>();
@@ -157,7 +173,10 @@ public final class ClusterLocks implements DistributedLocks {
                     });
         }
 
-        /** Step 3. If the cluster cannot confirm that this member is current, the commit will find out. */
+        /**
+         * Step 3: catches up if any member has applied more blocks, so that the transaction reads the key's last write.
+         * A failure is ignored, because the commit detects a stale read.
+         */
         private void catchUp(List<CompletableFuture<OptionalLong>> all) {
             long applied = host.blocks();
             boolean behind = all.stream().anyMatch(reply -> reply.join().orElse(0) > applied);
@@ -205,7 +224,10 @@ public final class ClusterLocks implements DistributedLocks {
         return links.computeIfAbsent(member, id -> new LockLink(host, id, holders.values()));
     }
 
-    /** The other members hear of the release first, so that it reaches them before the next holder's request. */
+    /**
+     * Releases a transaction's locks on all members. The other members are notified first, so that the release reaches
+     * them before the next holder's request.
+     */
     @Override
     public void releaseAll(LockOwner owner) {
         LockHolder holder = holders.remove(owner);
@@ -216,7 +238,7 @@ public final class ClusterLocks implements DistributedLocks {
         local.table.releaseAll(owner);
     }
 
-    /** Accepts a lock connection of another member, and returns its end for requests. */
+    /** Accepts a lock connection from another member, and returns the endpoint that receives its requests. */
     public LockEndpoint accept(LockEndpoint replies) {
         LockSession session = new LockSession(local, replies);
         sessions.add(session);
@@ -226,7 +248,7 @@ public final class ClusterLocks implements DistributedLocks {
         return session;
     }
 
-    /** Handles all timeouts, and changes of the leader and the members. Called every {@link #TICK_MILLIS}. */
+    /** Handles all timeouts, and changes of the leader or the membership. Called every {@link #TICK_MILLIS}. */
     public void tick() {
         for (LockSession session : List.copyOf(sessions)) {
             if (session.tick()) {
@@ -248,7 +270,9 @@ public final class ClusterLocks implements DistributedLocks {
         acquisitions.forEach(acquisition -> acquisition.tick(arbiter));
     }
 
-    /** Ends all connections. The other members release this member's locks, and this member releases theirs. */
+    /**
+     * Closes all lock connections. The other members then release this member's locks, and this member releases theirs.
+     */
     public void close() {
         closed = true;
         links.values().forEach(LockLink::close);

@@ -15,9 +15,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
 /**
- * Grants locks on this member, to its own transactions and to those of other members.
+ * Grants locks in this member's lock table, to local transactions and to those of other members.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class LocalLocks {
     final LockTable table = Transactions.newLockTable();
@@ -25,19 +25,25 @@ final class LocalLocks {
 
     private final LongSupplier blocks;
 
-    /** Bytes that the locks of other members may still take. */
+    /** The remaining memory budget for other members' locks. */
     private final AtomicLong freeBytes;
 
-    /** @param blocks how many blocks of shard 0 this member has applied */
+    /**
+     * Creates an empty lock table.
+     *
+     * @param blocks supplies the number of blocks of shard 0 that this member has applied
+     */
     LocalLocks(LongSupplier blocks, long foreignBytesMax) {
         this.blocks = blocks;
         this.freeBytes = new AtomicLong(foreignBytesMax);
     }
 
     /**
-     * Requests an exclusive lock. The reply also has the exceptions that the lock table throws.
+     * Requests an exclusive lock on a key. An exception from the lock table is reported through the ticket's reply
+     * instead of being thrown.
      *
-     * @param ahead whether the request overtakes the queue, and its reply waits for the key's writes in progress
+     * @param ahead whether the request overtakes the queue. Its reply then also waits for the writes to the key that
+     *     are in flight
      */
     LockTicket request(LockOwner owner, LockTarget key, boolean ahead) {
         LockWait wait;
@@ -59,12 +65,12 @@ final class LocalLocks {
         return blocks.getAsLong();
     }
 
-    /** Reserves memory for a lock of another member. Returns false if too little is left. */
+    /** Reserves memory for another member's lock. Returns false if the budget does not suffice. */
     boolean reserve(long bytes) {
         return freeBytes.getAndUpdate(free -> free < bytes ? free : free - bytes) >= bytes;
     }
 
-    /** Returns memory that was reserved. */
+    /** Releases memory that {@link #reserve} has reserved. */
     void free(long bytes) {
         freeBytes.addAndGet(bytes);
     }

@@ -6,17 +6,23 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * A transaction of this member that has requested locks on all members.
+ * A local transaction that has requested cluster-wide locks.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class LockHolder {
     final LockOwner owner;
 
-    /** The keys that the arbiter has granted. A new connection gets them again. */
+    /**
+     * The keys whose locks the arbiter has granted to this transaction. They are sent again on each new connection to a
+     * member.
+     */
     final Set<LockTarget> keys = ConcurrentHashMap.newKeySet();
 
-    /** Set before the release is sent. A request that followed the release would never be released. */
+    /**
+     * Whether the transaction has ended. It is set before the release is sent, to suppress later requests, whose locks
+     * would never be released.
+     */
     volatile boolean released;
 
     LockHolder(LockOwner owner) {

@@ -13,13 +13,13 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sending end of the lock connection to one other member. It also detects whether that member responds.
+ * The requesting end of the lock connection to one other member. It also acts as the failure detector for that member.
  *
- * <p>The link is <i>down</i> from the end of a connection until the member answers a ping on a new one. Requests are
- * dropped meanwhile, so nothing piles up for a member that is away. Afterwards the member gets all current locks.
+ * <p>The link is <i>down</i> from the end of a connection until the member replies to a ping on a new one. Requests are
+ * dropped meanwhile, so that none accumulate for an unavailable member. Afterwards, all current locks are sent again.
  *
- * <p>Threading: any thread. Messages are sent with this object's monitor, which orders them. Futures are completed
- * without it.
+ * <p>Threading: thread-safe. Messages are sent while holding this object's monitor, which orders them. Futures are
+ * completed outside the monitor.
  */
 final class LockLink {
     private static final int NO_PING = -1;
@@ -27,32 +27,32 @@ final class LockLink {
     private final LockHost host;
     private final String member;
 
-    /** A live view of the transactions that have locks on all members. */
+    /** A live view of the local transactions that have requested cluster-wide locks. */
     private final Collection<LockHolder> holders;
 
-    /** The requests that have no reply yet, by number. */
+    /** The futures of the requests that have no reply yet, by request number. */
     @GuardedBy("this")
     private final Map<Long, CompletableFuture<OptionalLong>> waiting = new HashMap<>();
 
     @GuardedBy("this")
     private long requests;
 
-    /** Null while none is open. */
+    /** The current connection, or null while none is open. */
     @GuardedBy("this")
     private @Nullable Connection connection;
 
     @GuardedBy("this")
     private boolean down;
 
-    /** Whether the link is down for good. */
+    /** Whether the link has been closed permanently. */
     @GuardedBy("this")
     private boolean closed;
 
-    /** Ticks since the ping that has no reply yet, or {@link #NO_PING}. */
+    /** The number of ticks since the unanswered ping was sent, or {@link #NO_PING} if none is outstanding. */
     @GuardedBy("this")
     private int pingTicks = NO_PING;
 
-    /** Takes the replies of one connection. Those of a connection that was given up are ignored. */
+    /** Receives the replies on one connection. Replies on an abandoned connection have no effect. */
     private final class Connection implements LockEndpoint {
         private @Nullable LockEndpoint requestEnd;
 
@@ -82,12 +82,17 @@ final class LockLink {
         this.holders = holders;
     }
 
-    /** Whether a reply is worth waiting for. That is assumed until a connection has failed or a ping is overdue. */
+    /**
+     * Returns whether the member is considered responsive, which it is until a connection fails or a ping times out.
+     */
     synchronized boolean responds() {
         return !down && pingTicks < ClusterLocks.REPLY_TICKS;
     }
 
-    /** Sends a {@link LockMessage.Lock}. The reply is empty at once if the link is down or the holder has ended. */
+    /**
+     * Sends a {@link LockMessage.Lock}. The ticket's reply is immediately empty if the link is down or the transaction
+     * has ended.
+     */
     synchronized LockTicket request(LockHolder holder, LockTarget key, boolean ahead) {
         if (down || holder.released) {
             return new LockTicket(CompletableFuture.completedFuture(OptionalLong.empty()), () -> {});
@@ -95,7 +100,7 @@ final class LockLink {
         long request = sendLock(holder, key, ahead);
         CompletableFuture<OptionalLong> reply = new CompletableFuture<>();
         waiting.put(request, reply);
-        // The caller completes the future itself if it stops waiting.
+        // Forget the request however the future completes: a caller that stops waiting completes it itself.
         CompletableFuture<?> unused = reply.whenComplete((blocks, failure) -> forget(request));
         return new LockTicket(reply, () -> withdraw(request));
     }
@@ -121,7 +126,7 @@ final class LockLink {
         complete(request, OptionalLong.empty());
     }
 
-    /** Releases the locks of a transaction, which is already marked as released. */
+    /** Asks the member to release a transaction's locks. {@link LockHolder#released} must already be set. */
     synchronized void release(LockHolder holder) {
         if (connection != null && !down) {
             send(new LockMessage.Release(holder.owner.name()));
@@ -172,7 +177,10 @@ final class LockLink {
         }
     }
 
-    /** Renews the lease while there are locks, probes a member that is down, and gives up a silent connection. */
+    /**
+     * Sends a ping to renew the lease while there are locks, or to probe a member that is down. Closes a connection
+     * whose ping has been unanswered for the whole lease.
+     */
     void tick() {
         Connection silent = null;
         synchronized (this) {
@@ -206,7 +214,7 @@ final class LockLink {
         unanswered.forEach(reply -> reply.complete(OptionalLong.empty()));
     }
 
-    /** Ends the connection for good. The member then releases all locks of this one. */
+    /** Closes the link permanently. The other member then releases all of this member's locks. */
     void close() {
         Connection open;
         synchronized (this) {

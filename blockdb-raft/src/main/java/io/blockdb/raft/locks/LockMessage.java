@@ -3,8 +3,8 @@ package io.blockdb.raft.locks;
 import io.blockdb.base.TableName;
 
 /**
- * What members send on a lock connection. The member that runs the transactions opens it and sends the requests, which
- * the other member handles in order. Replies can come in any order.
+ * A message on a lock connection. The member that runs the transactions opens the connection and sends the requests,
+ * which the other member handles in order. Replies can arrive in any order.
  */
 public sealed interface LockMessage {
     /**
@@ -17,7 +17,7 @@ public sealed interface LockMessage {
     @SuppressWarnings("ArrayRecordComponent") // It is never compared.
     record Lock(long request, String transaction, TableName table, byte[] key, boolean ahead) implements LockMessage {}
 
-    /** Withdraws a request, unless it has been granted. There is no reply. */
+    /** Withdraws a lock request, unless it has been granted. There is no reply. */
     record Cancel(long request) implements LockMessage {}
 
     /** Releases all locks of a transaction, and withdraws its requests. There is no reply. */
@@ -27,14 +27,14 @@ public sealed interface LockMessage {
     record Ping() implements LockMessage {}
 
     /**
-     * The transaction may proceed.
+     * The reply that lets a lock request's transaction proceed.
      *
-     * @param blocks how many blocks of shard 0 the replying member has applied
+     * @param blocks the number of blocks of shard 0 that the replying member has applied
      */
     record Granted(long request, long blocks) implements LockMessage {}
 
     /**
-     * The request was rejected to resolve a deadlock.
+     * The reply to a lock request that was rejected to break a deadlock.
      *
      * @param description names the transactions and keys of the cycle
      */

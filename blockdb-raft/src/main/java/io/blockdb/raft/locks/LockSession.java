@@ -13,37 +13,37 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The receiving end of a lock connection. It holds the locks of another member's transactions in this member's table,
- * until they are released or the connection ends.
+ * The receiving end of a lock connection. It holds the locks of another member's transactions in this member's lock
+ * table, until they are released or the connection ends.
  *
- * <p>If this member has no memory left for a lock, it replies as if it had granted it. Its writes to that key then do
- * not wait, which is better than failing a transaction that may meet no such write.
+ * <p>If this member has no memory left for a lock, it replies as if it had granted it. Local writes to that key then do
+ * not wait, which is better than failing a transaction that may never conflict with one.
  *
- * <p>Threading: one thread at a time calls {@link #accept}, and any thread the other methods. The lock table completes
- * the futures of other waiters, so it is never called with this object's monitor.
+ * <p>Threading: one thread at a time calls {@link #accept}, and the other methods are thread-safe. Locks are never
+ * requested or released while holding this object's monitor, because the lock table completes other waiters' futures.
  */
 final class LockSession implements LockEndpoint {
-    /** Estimated heap usage of a lock besides its key, including a share of its owner. */
+    /** The estimated heap usage of a lock, excluding its key but including a share of its owner. */
     static final int LOCK_OVERHEAD_BYTES = 256;
 
     private final LocalLocks local;
     private final LockEndpoint replies;
 
-    /** The requests that have no reply yet, by number. */
+    /** The requests that have no reply yet, by request number. */
     private final Map<Long, LockTicket> waiting = new ConcurrentHashMap<>();
 
-    /** By transaction id. */
+    /** The local stand-ins for the other member's transactions, by transaction id. */
     @GuardedBy("this")
     private final Map<String, Proxy> proxies = new HashMap<>();
 
-    /** Ticks since the last message, counted only while there are locks. */
+    /** The number of ticks since the last message, counted only while this session holds locks. */
     @GuardedBy("this")
     private int silentTicks;
 
     @GuardedBy("this")
     private boolean closed;
 
-    /** Stands for a transaction of the other member, and has the bytes that were reserved for its locks. */
+    /** Represents a remote transaction in the local lock table, with the bytes reserved for its locks. */
     private record Proxy(LockOwner owner, long bytes) {}
 
     LockSession(LocalLocks local, LockEndpoint replies) {
@@ -86,13 +86,16 @@ final class LockSession implements LockEndpoint {
             } else if (Task.cause(failure) instanceof DeadlockException deadlock) {
                 replies.accept(new LockMessage.Deadlock(request, String.valueOf(deadlock.getMessage())));
             } else {
-                // The table is full, or this session was closed meanwhile.
+                // The lock table is full or this session has been closed. Let the transaction proceed without the lock.
                 replies.accept(new LockMessage.Granted(request, local.blocks()));
             }
         });
     }
 
-    /** Reserves memory for a request, and returns its owner; null if there is no memory, or the session has ended. */
+    /**
+     * Reserves memory for a lock request, and returns the owner that represents its transaction. Returns null if the
+     * memory budget is exhausted or the session is closed.
+     */
     private synchronized @Nullable LockOwner admit(LockMessage.Lock lock) {
         long bytes = (long) lock.key().length + LOCK_OVERHEAD_BYTES;
         if (closed || !local.reserve(bytes)) {
@@ -132,7 +135,8 @@ final class LockSession implements LockEndpoint {
             closed = true;
             transactions = List.copyOf(proxies.keySet());
         }
-        // First, because releasing one transaction may grant a lock to the next, which must not hear of it.
+        // Close the replies first. Releasing one transaction may grant a lock to the next, and that grant must not be
+        // reported.
         replies.close();
         transactions.forEach(this::release);
     }

@@ -23,11 +23,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carries lock connections as bidirectional gRPC streams on the Raft port. A member of release 0.6.0 or older lacks the
- * service, so a connection to it ends at once.
+ * Carries lock connections as bidirectional gRPC streams on the Raft port. Releases up to 0.6.0 lack the service, so a
+ * connection to such a member ends at once.
  *
- * <p>Threading: a thread of gRPC delivers the messages of a stream, one at a time. It is not the thread of the network
- * connection, because a release runs the callbacks of the writes that have waited.
+ * <p>Threading: a gRPC executor thread delivers a stream's messages, one at a time. The network event loop is not used
+ * for that, because releasing a lock runs the callbacks of the writes that waited for it.
  */
 public final class LockStreams {
     private static final Logger LOG = LoggerFactory.getLogger(LockStreams.class);
@@ -37,9 +37,10 @@ public final class LockStreams {
 
     private LockStreams() {}
 
-    /** Opens a stream to a member, and returns its end for requests. */
+    /** Opens a lock stream to a member, and returns the endpoint for sending requests. */
     public static LockEndpoint connect(Channel member, LockEndpoint replies) {
-        // A call inherits the context of its thread, and would end with the request that this thread handles.
+        // A gRPC call inherits its thread's context, and would be cancelled with the request that this thread is
+        // handling.
         Context before = Context.ROOT.attach();
         try {
             ClientCall<byte[], byte[]> call = member.newCall(CONNECT, CallOptions.DEFAULT);
@@ -63,7 +64,12 @@ public final class LockStreams {
         }
     }
 
-    /** @param sessions takes the end for replies of each new stream, and returns its end for requests */
+    /**
+     * Creates the gRPC service that accepts lock streams.
+     *
+     * @param sessions is given the reply endpoint of each new stream, and returns the endpoint that receives its
+     *     requests
+     */
     public static ServerServiceDefinition service(UnaryOperator<LockEndpoint> sessions) {
         return ServerServiceDefinition.builder(Rpc.LOCKS)
                 .addMethod(CONNECT, (call, headers) -> accept(call, sessions))
@@ -104,7 +110,7 @@ public final class LockStreams {
         }
     }
 
-    /** Serialises the use of a gRPC call, which is not thread-safe. */
+    /** Sends lock messages on a gRPC call, serialising access because the call is not thread-safe. */
     private static final class Sender implements LockEndpoint {
         private final Consumer<byte[]> send;
         private final Runnable end;

@@ -11,22 +11,25 @@ import org.apache.ratis.protocol.RaftGroupId;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How far a member has applied the log of its group, with the ledger synced that far. Ratis calls this a snapshot: it
- * replays the log from the next entry on, and may delete what comes before.
+ * The point up to which a member has applied its Raft log. Once stored, with the ledger synced up to that point, it
+ * serves as Ratis's snapshot: Ratis replays the log from the next entry, and may purge the earlier ones.
  *
- * <p>The file {@code APPLIED} holds the group's id (16 bytes), term, index and blocks (8 bytes each), and a CRC32C of
- * these (4 bytes). It is replaced as a whole.
+ * <p>The file {@code APPLIED} holds the group's id (16 bytes), the term, index and block count (8 bytes each), and a
+ * CRC32C of these (4 bytes). It is replaced atomically.
  *
- * @param term term of the last entry that was applied
- * @param index its index in the log
- * @param blocks how many blocks the ledger has with it
+ * @param term the term of the last applied entry
+ * @param index the log index of that entry
+ * @param blocks the number of blocks in the ledger after that entry
  */
 public record AppliedPoint(long term, long index, long blocks) {
     private static final String FILE_NAME = "APPLIED";
     private static final int GROUP_LENGTH = 16;
     private static final int LENGTH = GROUP_LENGTH + 3 * Long.BYTES + Integer.BYTES;
 
-    /** The point in a directory, or null if there is none, or one of another group. */
+    /**
+     * Reads the file {@code APPLIED} in a directory. Returns null if it does not exist or belongs to another Raft
+     * group.
+     */
     public static @Nullable AppliedPoint read(Path directory, RaftGroupId group) throws IOException {
         Path path = directory.resolve(FILE_NAME);
         if (!Files.exists(path)) {
@@ -45,7 +48,7 @@ public record AppliedPoint(long term, long index, long blocks) {
                 : null;
     }
 
-    /** Replaces the file; safe against power failure when this returns. */
+    /** Atomically and durably replaces the file {@code APPLIED} in a directory. */
     public void write(Path directory, RaftGroupId group) throws IOException {
         byte[] bytes = new byte[LENGTH];
         ByteBuffer out = ByteBuffer.wrap(bytes)
@@ -57,7 +60,7 @@ public record AppliedPoint(long term, long index, long blocks) {
         DurableFile.replace(directory.resolve(FILE_NAME), bytes);
     }
 
-    /** The three numbers, as members send them. */
+    /** Encodes the term, index and block count for a message to another member. */
     public byte[] encode() {
         return ByteBuffer.allocate(3 * Long.BYTES)
                 .putLong(term)

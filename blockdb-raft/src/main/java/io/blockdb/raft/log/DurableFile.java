@@ -9,12 +9,12 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Objects;
 
-/** Reads and writes the small files of a member. */
+/** Reads, replaces and deletes a member's small state files, such that changes survive a power failure. */
 public final class DurableFile {
 
     private DurableFile() {}
 
-    /** The text of a file; empty if it does not exist. */
+    /** Returns a file's content as UTF-8, or an empty string if the file does not exist. */
     public static String read(FileSystem disk, Path file) throws IOException {
         if (!disk.exists(file)) {
             return "";
@@ -25,18 +25,18 @@ public final class DurableFile {
         }
     }
 
-    /** Replaces a file on the real disk, which Ratis always uses. */
+    /** Atomically and durably replaces a file on the real file system, which is the only one that Ratis uses. */
     public static void replace(Path file, byte[] content) throws IOException {
         replace(new DiskFileSystem(), file, content);
     }
 
-    /** Replaces a file as a whole. It survives a power failure when this returns. */
+    /** Atomically replaces a file. The new content is durable when this method returns. */
     public static void replace(FileSystem disk, Path file, byte[] content) throws IOException {
         String name = String.valueOf(file.getFileName());
         AtomicFileWriter.write(disk, parent(file), name, name + ".tmp", content, content.length);
     }
 
-    /** Deletes a file if it exists. No power failure brings it back when this returns. */
+    /** Deletes a file if it exists, and syncs its directory so that the deletion is durable. */
     public static void delete(FileSystem disk, Path file) throws IOException {
         if (disk.exists(file)) {
             disk.delete(file);

@@ -4,13 +4,13 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Orders the clusters that were formed with one ledger. Each time that servers form a cluster, such as after
- * {@code cluster recover}, they begin a new generation. When two meet, at most one goes on, because
- * otherwise the ledger would get two histories ({@code GenerationArbiter}).
+ * Numbers the successive clusters that were formed from one ledger. Each time servers form a cluster, such as after
+ * {@code cluster recover}, they begin a new generation. When two generations meet, at most one continues, because the
+ * ledger would otherwise fork ({@code GenerationArbiter}).
  *
- * <p>The id of the Raft group of shard 0 is a UUID of version 7 (RFC 9562, 5.7). Its first 48 bits are the generation:
- * the time of forming in milliseconds, or more if an earlier generation had a faster clock. Older releases drew random
- * ids, which count as generation 0.
+ * <p>The id of shard 0's Raft group is a version 7 UUID (RFC 9562, 5.7). Its first 48 bits are the generation: the time
+ * of forming in milliseconds since the Unix epoch, or a greater number if an earlier generation's clock was ahead. The
+ * random ids of older releases count as generation 0.
  */
 public final class Generation {
     private static final int VERSION = 7;
@@ -18,7 +18,7 @@ public final class Generation {
 
     private Generation() {}
 
-    /** The generation of a group; -1 for none. */
+    /** Returns the generation in a Raft group id: 0 for an id of an older release, and -1 for null. */
     public static long of(@Nullable UUID group) {
         if (group == null) {
             return -1;
@@ -26,7 +26,7 @@ public final class Generation {
         return group.version() == VERSION ? group.getMostSignificantBits() >>> SHIFT : 0;
     }
 
-    /** Draws the id of a group of a generation. */
+    /** Generates a random Raft group id that encodes a generation. */
     static UUID newGroupId(long generation) {
         UUID random = UUID.randomUUID();
         long high = (generation << SHIFT) | (VERSION << 12) | (random.getMostSignificantBits() & 0xfff);

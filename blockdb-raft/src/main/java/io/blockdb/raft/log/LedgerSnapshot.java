@@ -6,9 +6,9 @@ import org.apache.ratis.server.storage.FileInfo;
 import org.apache.ratis.statemachine.SnapshotInfo;
 
 /**
- * An {@link AppliedPoint} as Ratis sees it. It has no files, because the ledger holds the state.
+ * Presents an {@link AppliedPoint} to Ratis as a snapshot. It has no files, because the ledger holds the state.
  *
- * @param termIndex the last entry that was applied
+ * @param termIndex the term and index of the last applied entry
  */
 public record LedgerSnapshot(TermIndex termIndex) implements SnapshotInfo {
     @Override

@@ -9,17 +9,17 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Every copy of a shard's Raft log that a server makes. Each may hold a value that is erased later, so only this class
- * names them, and an erasure deletes them all.
+ * Manages all copies of a shard's Raft log that a server makes. Any copy may contain a value that is erased later. Only
+ * this class therefore chooses their paths, and an erasure deletes them all.
  *
  * <pre>
- *   raft/moved-…/groups/ID     the logs of a member that has got a new id, or one that is being deleted
- *   raft/former/groups/ID      the logs from before a recovery
- *   torn-…                     a file as it was before its torn end was cut off
+ *   raft/moved-…/groups/ID     the logs from before the member got a new id, or a log being deleted
+ *   raft/former/groups/ID      the logs from before a cluster recovery
+ *   torn-…                     a log file as it was before its torn write was truncated
  *   log-behind-ledger-…        made by older releases
  * </pre>
  *
- * The last two are in the replica's own directory.
+ * <p>The last two are in the replica's own directory.
  */
 public final class LogCopies {
     private static final String GROUPS = "groups";
@@ -33,8 +33,10 @@ public final class LogCopies {
     private final int shard;
 
     /**
-     * @param raft the directory of the server
-     * @param replica that of its replica of the shard
+     * Creates the manager for one shard.
+     *
+     * @param raft the server's Raft directory
+     * @param replica the directory with the Raft state of the server's replica of that shard
      */
     public LogCopies(FileSystem disk, Path raft, Path replica, int shard) {
         this.disk = disk;
@@ -43,12 +45,15 @@ public final class LogCopies {
         this.shard = shard;
     }
 
-    /** Moves the logs of all shards out of the way of Ratis. */
+    /** Moves the logs of all shards into a new {@code moved-} directory, where Ratis does not find them. */
     public void setAside(Path groups) throws IOException {
         move(groups, freeFolder().resolve(GROUPS));
     }
 
-    /** Deletes a log. It is set aside first, because Ratis would not start with the half that a crash leaves. */
+    /**
+     * Deletes one group's log. The log is moved away first, because Ratis would not start with a half-deleted log after
+     * a crash.
+     */
     public void delete(Path log) throws IOException {
         synchronized (LogCopies.class) {
             Path folder = freeFolder();
@@ -57,13 +62,13 @@ public final class LogCopies {
         }
     }
 
-    /** As {@link #setAside}, to where {@link #former} finds them. */
+    /** Moves the logs of all shards into the {@code former} directory, where {@link #former} finds them. */
     public void setAsideAsFormer(Path groups) throws IOException {
         giveUpFormer();
         move(groups, raft.resolve(FORMER).resolve(GROUPS));
     }
 
-    /** Sets the logs of an earlier recovery aside, so that {@link #former} does not find them. */
+    /** Moves away any logs of an earlier cluster recovery, so that {@link #former} no longer finds them. */
     public void giveUpFormer() throws IOException {
         Path former = raft.resolve(FORMER).resolve(GROUPS);
         if (disk.exists(former)) {
@@ -86,7 +91,7 @@ public final class LogCopies {
         disk.syncDirectory(DurableFile.parent(from));
     }
 
-    /** Follows no symbolic link. */
+    /** Deletes a file or directory recursively, without following symbolic links. */
     private void deleteTree(Path path) throws IOException {
         for (Path child : disk.linkTarget(path) == null ? list(disk, path, "") : List.<Path>of()) {
             deleteTree(child);
@@ -94,17 +99,17 @@ public final class LogCopies {
         disk.delete(path);
     }
 
-    /** The log of this shard from before a recovery, if there is one. */
+    /** Returns the directory of this shard's log from before a cluster recovery, or an empty list if there is none. */
     public List<Path> former() throws IOException {
         return LogFiles.ofShard(disk, raft.resolve(FORMER).resolve(GROUPS), shard);
     }
 
-    /** The same, of all shards. */
+    /** Returns the directories of all shards' logs from before a cluster recovery. */
     public List<Path> allFormer() throws IOException {
         return LogFiles.all(disk, raft.resolve(FORMER).resolve(GROUPS));
     }
 
-    /** Keeps the content of a file that is about to be cut. Returns the copy. */
+    /** Saves a copy of a log file whose torn write is about to be truncated, and returns the copy's path. */
     public static Path keepTorn(Path replica, Path file, byte[] content) throws IOException {
         return Files.write(Files.createTempFile(replica, TORN, "-" + file.getFileName()), content);
     }
@@ -120,9 +125,12 @@ public final class LogCopies {
         deleteLogs();
     }
 
-    /** Deletes the logs that were set aside. They are of no use once the replica has caught up with its new group. */
+    /**
+     * Deletes this shard's logs that were moved away. They are useless once the replica has caught up with its new Raft
+     * group.
+     */
     public void deleteLogs() throws IOException {
-        synchronized (LogCopies.class) { // The replicas of a server share the folders.
+        synchronized (LogCopies.class) { // All replicas of a server share these directories.
             for (Path log : ofLogs()) {
                 deleteTree(log);
             }
@@ -156,7 +164,10 @@ public final class LogCopies {
         return folders;
     }
 
-    /** The entries of a directory whose names have one of some prefixes; none if it does not exist. */
+    /**
+     * Lists the entries of a directory whose names start with one of the prefixes. Returns an empty list if the
+     * directory does not exist.
+     */
     public static List<Path> list(FileSystem disk, Path directory, String... prefixes) throws IOException {
         List<Path> found = new ArrayList<>();
         for (String name : disk.isDirectory(directory) ? disk.list(directory) : List.<String>of()) {

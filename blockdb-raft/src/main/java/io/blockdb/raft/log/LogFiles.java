@@ -10,8 +10,8 @@ import java.util.regex.Pattern;
 import org.apache.ratis.protocol.RaftGroupId;
 
 /**
- * The files of the Raft logs. Each group has a directory that is named by its id. Its folder {@code current} has the
- * files {@code log_FIRST-LAST}, and the one that is being written, {@code log_inprogress_FIRST}.
+ * Locates the files of Ratis's logs. Each Raft group has a directory named after its id. Its subdirectory
+ * {@code current} contains the closed segments, {@code log_FIRST-LAST}, and the open one, {@code log_inprogress_FIRST}.
  */
 public final class LogFiles {
     private static final Pattern FILE_NAME = Pattern.compile("log_(?:inprogress_)?(\\d+)(?:-\\d+)?");
@@ -19,7 +19,10 @@ public final class LogFiles {
 
     private LogFiles() {}
 
-    /** Says why Raft does not start with the files in its directory, and what to do. */
+    /**
+     * Creates the exception for a failed start of Raft, with the root cause and advice on recovering from a corrupt
+     * file.
+     */
     public static IOException unusable(Path directory, Throwable failure) {
         Throwable cause = failure;
         while (cause.getCause() != null) {
@@ -32,7 +35,7 @@ public final class LogFiles {
                 failure);
     }
 
-    /** The directories of all groups in a directory. */
+    /** Returns the log directories of all Raft groups under {@code groups}. */
     public static List<Path> all(FileSystem disk, Path groups) throws IOException {
         return LogCopies.list(disk, groups, "").stream()
                 .filter(log ->
@@ -51,8 +54,8 @@ public final class LogFiles {
     }
 
     /**
-     * Whether a file of a running log may have an entry at or before an index. It reads the names itself, because the
-     * listing of Ratis deletes an open file that is still empty.
+     * Returns whether a segment file of a running log may contain an entry at or before an index. It parses the file
+     * names itself, because Ratis's listing deletes an open segment that is still empty.
      */
     public static boolean haveEntryUpTo(Path current, long index) throws IOException {
         return LogCopies.list(new DiskFileSystem(), current, "log_").stream()

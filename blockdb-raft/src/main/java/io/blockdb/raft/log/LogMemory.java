@@ -3,66 +3,78 @@ package io.blockdb.raft.log;
 import io.blockdb.memory.HeapBudget;
 
 /**
- * The limits that keep one Raft log within its equal share of the {@link HeapBudget}. The lower bounds keep a log
- * usable in any heap. The upper bounds are the sizes beyond which it gets no faster.
+ * Computes the limits that keep one Raft log within its equal share of the {@link HeapBudget}. The lower bounds keep a
+ * log usable in any heap. The upper bounds are the sizes beyond which a log gets no faster.
  *
- * @param share bytes of the heap for this log
+ * @param share the bytes of heap available to this log
  */
 public record LogMemory(long share) {
     private static final long SEGMENT_MIN = 512 << 10;
     private static final long SEGMENT_MAX = 32 << 20;
 
-    /** Longer than the longest entry. */
+    /** The largest write buffer, in bytes. It exceeds the longest possible log entry. */
     private static final long WRITE_BUFFER_MAX = 25 << 20;
 
-    /** Ratis keeps about 150 bytes for each entry until it is purged. These may take half of the share. */
+    /**
+     * The bytes of a log's heap share for each unpurged entry. Ratis keeps about 150 bytes per entry, which may use
+     * half of the share.
+     */
     private static final long SHARE_PER_ENTRY = 300;
 
     private static final long ENTRIES_MIN = 2_000;
     private static final long ENTRIES_MAX = 50_000;
 
     /**
-     * Opening a log briefly takes up to five times its longest entry, about 128 MB. From this share on, the heap has
-     * that much for every log.
+     * The smallest share, in bytes, at which logs are opened in parallel. Opening a log briefly needs up to five times
+     * its longest entry, about 128 MB. From this share on, the heap has that much for every log.
      */
     private static final long PARALLEL_OPEN_SHARE = 8 << 20;
 
-    /** The limits of each log of this process. A member may come to hold every shard of its cluster. */
+    /**
+     * Returns the limits for each log of this process. The budget is divided by the number of shards, because a member
+     * may come to hold all of them.
+     */
     public static LogMemory ofShards(int shards) {
         return new LogMemory(HeapBudget.PROCESS.raftLogs() / shards);
     }
 
-    /** The size at which a file of the log is full. Ratis caches and evicts whole files. */
+    /** Returns the size at which a log segment file is closed. Ratis caches and evicts whole segments. */
     public long segmentBytes() {
         return clamp(share / 2, SEGMENT_MIN, SEGMENT_MAX);
     }
 
-    /** The limit of the cached entries: the open file, which is always cached, and the one before it. */
+    /** Returns the size limit of the entry cache: the open segment, which is always cached, and the previous one. */
     public long cacheBytes() {
         return 2 * segmentBytes();
     }
 
-    /** The limit of a request with several entries for a follower, in bytes. */
+    /** Returns the size limit of an AppendEntries request that carries several entries. */
     public long requestBytes() {
         return segmentBytes();
     }
 
-    /** The direct memory of the write buffer, while no longer entry is written. */
+    /**
+     * Returns the normal size of the write buffer, in direct memory. An entry that does not fit needs
+     * {@link #longestEntryBytes} in addition.
+     */
     public long writeBufferBytes() {
         return clamp(share, SEGMENT_MIN, WRITE_BUFFER_MAX);
     }
 
-    /** The direct memory that the longest entry needs in addition while it is written. */
+    /**
+     * Returns the additional direct memory that is needed while the longest possible entry is written, or 0 if it fits
+     * into the write buffer.
+     */
     public long longestEntryBytes() {
         return writeBufferBytes() < WRITE_BUFFER_MAX ? WRITE_BUFFER_MAX : 0;
     }
 
-    /** The log is purged after this many entries. */
+    /** Returns the number of applied entries after which the log is purged. */
     public long entriesBetweenPurges() {
         return clamp(share / SHARE_PER_ENTRY, ENTRIES_MIN, ENTRIES_MAX);
     }
 
-    /** Whether all logs may be opened at the same time. */
+    /** Returns whether the heap suffices to open all logs at the same time. */
     public boolean opensInParallel() {
         return share >= PARALLEL_OPEN_SHARE;
     }

@@ -13,27 +13,27 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Several proposals of one term as one entry of the Raft log, which makes one block.
+ * Several proposals of one term, combined into one Raft log entry that produces one block.
  *
- * <p>The entry is an ordinary proposal with the number 0, which no proposer uses. It has the batches of all its sources
- * in their order, and one more batch, the trailer. The trailer is a put whose value lists the sources:
+ * <p>The entry is an ordinary proposal with the number 0, which no proposer uses. It contains the batches of all source
+ * proposals in order, followed by a trailer batch. The trailer is a put whose value lists the sources:
  *
  * <pre>
  *   for each source: i64 proposer | i64 number | varint batches
  * </pre>
  *
- * <p>The put goes to a system table, so the rules of every release refuse it. A release that knows nothing of merging
- * therefore makes the same block.
+ * <p>The put targets a system table, so every release rejects it. A release without support for merging therefore
+ * produces the same block.
  *
- * @param batches without the trailer
+ * @param batches the batches of all sources, without the trailer
  */
 public record MergedProposal(List<Source> sources, List<Batch> batches) {
     private static final byte[] TRAILER_KEY = "merged".getBytes(UTF_8);
 
-    /** One member's proposal, and how many batches it has. */
+    /** Identifies one of the merged proposals, and gives its number of batches. */
     public record Source(long proposer, long number, int batches) {}
 
-    /** Merges proposals that were all made for the same term. */
+    /** Encodes several proposals as one log entry. All of them must have been made for the given term. */
     public static byte[] merge(long term, List<byte[]> proposals) throws IOException {
         ByteWriter sources = new ByteWriter(64);
         ByteWriter batches = new ByteWriter(4096);
@@ -55,7 +55,7 @@ public record MergedProposal(List<Source> sources, List<Batch> batches) {
                 .toBytes();
     }
 
-    /** Reads what follows the header of an entry. One that was not merged has one source. */
+    /** Decodes the body of a log entry, which follows its header. An unmerged proposal yields a single source. */
     public static MergedProposal read(ProposalHeader header, ByteReader in) throws CorruptionException {
         List<Batch> batches = ProposalCodec.read(in);
         if (!header.isMerged()) {

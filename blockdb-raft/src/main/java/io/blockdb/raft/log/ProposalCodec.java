@@ -29,7 +29,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The batches of a proposal as bytes, behind the {@link ProposalHeader}.
+ * Encodes and decodes the batches of a proposal, which follow the {@link ProposalHeader} in a Raft log entry.
  *
  * <pre>
  *   varint batches, then for each:
@@ -38,14 +38,19 @@ import org.jspecify.annotations.Nullable;
  *     and then for each operation: u8 type | its fields in the order of {@link #write} | u8 length of the salt | salt
  * </pre>
  *
- * <p>The type 27 has no fields, and counts as a condition. A batch without it is decided
- * {@link Batch#byFormerRules by the former rules}, as it was when older releases proposed it. The type 35 counts as a
- * condition too, and has a {@link Batch.RuleCheck}: varint entries | varint violations | a varint for each. The type 40
- * is like 27: a batch without it {@link Batch#countingDeletedKeys counts the deleted keys} of its ranges.
+ * <p>Three types are markers, which are counted as conditions:
  *
- * <p>A text and an array of bytes begin with their length as a varint. Members of different releases read each other's
- * entries, so a type never changes; a new one gets the next number. A member that does not know a type stops there
- * until it is updated, so it never decides otherwise than the others.
+ * <ul>
+ *   <li>Type 27 has no fields. A batch without it is validated
+ *       {@link Batch#byFormerRules by the rules of older releases}, which never write it.
+ *   <li>Type 35 carries a {@link Batch.RuleCheck}: varint entries | varint violations | a varint for each.
+ *   <li>Type 40 has no fields. A batch without it {@link Batch#countingDeletedKeys counts the deleted keys} in its
+ *       range conditions against the limit.
+ * </ul>
+ *
+ * <p>Strings and byte arrays are prefixed with their length as a varint. Members of different releases read each
+ * other's entries, so a type never changes, and a new one gets the next number. A member stops at an unknown type until
+ * it is upgraded, so it never diverges from the others.
  */
 public final class ProposalCodec {
     private static final int PUT = 1;
@@ -93,7 +98,7 @@ public final class ProposalCodec {
 
     private ProposalCodec() {}
 
-    /** Appends the batches to a proposal. */
+    /** Encodes the batches of a proposal, after its header. */
     public static void write(ByteWriter out, List<Batch> batches) {
         out.varint(batches.size());
         for (Batch batch : batches) {
@@ -138,12 +143,12 @@ public final class ProposalCodec {
         }
     }
 
-    /** Whether the former rules may decide a batch otherwise than the current ones. */
+    /** Returns whether older releases might validate a batch differently, because it has conditions or erasures. */
     public static boolean dependsOnRules(Batch batch) {
         return !batch.conditions().isEmpty() || batch.operations().stream().anyMatch(Operation.Erase.class::isInstance);
     }
 
-    /** Whether a batch has a condition on a range of keys. */
+    /** Returns whether a batch has a condition on a key range. */
     public static boolean hasRanges(Batch batch) {
         return batch.conditions().stream().anyMatch(Condition.RangeUnchanged.class::isInstance);
     }
@@ -326,9 +331,9 @@ public final class ProposalCodec {
     }
 
     /**
-     * Reads the batches of a proposal and prepares them.
+     * Decodes the batches of a proposal, and hashes their entries ({@link Batch#prepare}).
      *
-     * @throws CorruptionException if the bytes are not what {@link #write} makes
+     * @throws CorruptionException if the bytes are malformed, or contain a type of a newer release
      */
     public static List<Batch> read(ByteReader in) throws CorruptionException {
         try {

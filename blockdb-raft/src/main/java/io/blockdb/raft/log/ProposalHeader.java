@@ -9,27 +9,27 @@ import io.blockdb.db.Replication;
 import java.nio.ByteBuffer;
 
 /**
- * The beginning of a proposal in the Raft log.
+ * The fixed-size header of a proposal in the Raft log. The table gives each field's offset and length in bytes.
  *
  * <pre>
  *    0  1  version, 1
- *    1  8  term for which the proposal was made: in any other it is void
- *    9  8  id of the process that proposed it
- *   17  8  number of the proposal in that process
- *   25  8  time in microseconds, set by the leader
- *   33  8  number of blocks that the leader had when it took the proposal
- *   41 32  hash of the newest of them
+ *    1  8  term for which the proposal was made; it is ignored if logged in another
+ *    9  8  id of the proposer
+ *   17  8  number of the proposal at that proposer
+ *   25  8  timestamp in microseconds, set by the leader
+ *   33  8  number of blocks that the leader had when it accepted the proposal
+ *   41 32  hash of the newest of these blocks
  *   73     the batches, see {@link ProposalCodec}
  * </pre>
  *
- * <p>On the way to the leader, byte 25 holds the proposal's {@link #share}. A leader of any release overwrites it.
+ * <p>On the way to the leader, byte 25 holds the proposal's {@link #share}. Leaders of all releases overwrite it.
  *
- * @param term term for which the proposal was made
- * @param proposer id of the process that proposed it
- * @param number number of the proposal in that process
- * @param timestamp the leader's time
- * @param blocks how many blocks the leader had
- * @param lastHash hash of the newest of them
+ * @param term the term for which the proposal was made
+ * @param proposer the random id of the proposer, which changes with each restart
+ * @param number the number of the proposal at that proposer, from 1; 0 for a merged entry
+ * @param timestamp the leader's time, in microseconds since the Unix epoch
+ * @param blocks the number of blocks that the leader had
+ * @param lastHash the hash of the leader's newest block
  */
 public record ProposalHeader(long term, long proposer, long number, long timestamp, long blocks, Hash lastHash) {
     static final int LENGTH = 73;
@@ -37,7 +37,10 @@ public record ProposalHeader(long term, long proposer, long number, long timesta
     private static final int VERSION = 1;
     private static final int LEADERS_PART = 25;
 
-    /** Writes what the proposer knows; the leader fills in the rest. */
+    /**
+     * Starts encoding a proposal with the proposer's header fields. The leader's fields stay zero until
+     * {@link #complete}.
+     */
     public static ByteWriter begin(long term, long proposer, long number) {
         return new ByteWriter(1024)
                 .u8(VERSION)
@@ -47,7 +50,7 @@ public record ProposalHeader(long term, long proposer, long number, long timesta
                 .zeros(LENGTH - LEADERS_PART);
     }
 
-    /** Whether a proposal has a batch, so that it may make a block. */
+    /** Returns whether an encoded proposal contains any batch, and so may produce a block. */
     public static boolean hasBatches(byte[] proposal) {
         return proposal[LENGTH] != 0;
     }
@@ -56,25 +59,27 @@ public record ProposalHeader(long term, long proposer, long number, long timesta
         return Byte.toUnsignedInt(proposal[LENGTH]) > 1;
     }
 
-    /** Allows the leader to merge a proposal with others. */
+    /**
+     * Stores the percentage of a block that an encoded proposal fills. Below 100, the leader may merge it with others.
+     */
     public static void setShare(byte[] proposal, int share) {
         proposal[LEADERS_PART] = (byte) share;
     }
 
     /**
-     * How much of a block a proposal fills, in percent. Releases up to 0.3.0 leave this 0. They would not find their
-     * proposals in a merged entry, so each counts as a whole block.
+     * Returns the percentage of a block that an encoded proposal fills. Releases up to 0.3.0 leave the field 0, which
+     * counts as a whole block, because they could not find their proposals in a merged entry.
      */
     public static int share(byte[] proposal) {
         return proposal[LEADERS_PART] > 0 ? proposal[LEADERS_PART] : Replication.WHOLE_BLOCK;
     }
 
-    /** Whether the entry is a {@link MergedProposal} of several sources. */
+    /** Returns whether this header belongs to a {@link MergedProposal} of several proposals. */
     public boolean isMerged() {
         return number == 0;
     }
 
-    /** Fills in the leader's part. */
+    /** Fills in the leader's header fields of an encoded proposal, in place. */
     public static void complete(byte[] proposal, long timestamp, long blocks, Hash lastHash) {
         ByteBuffer.wrap(proposal).position(LEADERS_PART).putLong(timestamp).putLong(blocks);
         lastHash.copyTo(proposal, LEADERS_PART + 2 * Long.BYTES);

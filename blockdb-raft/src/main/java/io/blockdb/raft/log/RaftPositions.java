@@ -7,8 +7,8 @@ import org.apache.ratis.server.protocol.TermIndex;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The position of a block that a cluster has made: the group's id (16 bytes), and the term and index of the entry (8
- * each).
+ * Encodes which Raft log entry produced a block, as the block's {@link Position}: the group's id (16 bytes), then the
+ * entry's term and index (8 bytes each).
  */
 public final class RaftPositions {
     private RaftPositions() {}
@@ -21,7 +21,9 @@ public final class RaftPositions {
                 .array());
     }
 
-    /** Term and index of a block's entry, or null if the block was not made by this group. */
+    /**
+     * Returns the term and index in a block's position, or null if the block was not produced by the given Raft group.
+     */
     public static @Nullable TermIndex termIndex(RaftGroupId group, Position position) {
         ByteBuffer bytes = ByteBuffer.wrap(position.toBytes());
         long term = bytes.getLong(16);

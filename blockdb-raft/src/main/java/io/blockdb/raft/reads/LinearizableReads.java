@@ -25,12 +25,13 @@ import org.apache.ratis.server.RaftServer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets reads wait until this member has applied everything that was committed before them.
+ * Provides a read barrier: it delays a read until this member has applied everything that was committed before the read
+ * began.
  *
- * <p>The usual way is a {@link ReadIndex}. While the leader or the members change, an empty proposal takes its place,
- * because a proposal waits for the next leader.
+ * <p>It normally uses Raft's {@link ReadIndex} protocol. During an election or a membership change, it commits an empty
+ * proposal instead, because a proposal waits for the next leader.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class LinearizableReads {
 
@@ -42,50 +43,61 @@ public final class LinearizableReads {
     private final ReplicationGroup group;
     private final MemberChannels channels;
     private final Proposer proposer;
-    private final long patienceMillis;
-    private final ReadBatcher rounds = new ReadBatcher(() -> round().exceptionallyCompose(LinearizableReads::ofRead));
+    private final long timeoutMillis;
+    private final ReadBatcher rounds =
+            new ReadBatcher(() -> round().exceptionallyCompose(LinearizableReads::asReadFailure));
 
-    /** Index of the last entry that was applied; -1 before the first one since the start. */
+    /** The log index of the last applied entry, or -1 if none has been applied since startup. */
     private volatile long applied = -1;
 
     private final Queue<PendingRead> waiting = new ConcurrentLinkedQueue<>();
 
-    /** The newest round that has asked other members. */
+    /** The most recent ReadIndex round, or null if there has been none. */
     private volatile @Nullable Round newest;
 
-    private final AtomicBoolean watching = new AtomicBoolean();
+    private final AtomicBoolean timerScheduled = new AtomicBoolean();
 
-    /** The members whose answers were enough for the last round. The others are asked only if these are slow. */
+    /** The members whose responses completed the last round. Other followers are queried only if these are slow. */
     private volatile Set<RaftPeerId> quickest = Set.of();
 
     private record PendingRead(long index, CompletableFuture<Void> reached) {}
 
-    /** @param patience how long a read waits before it tries an empty proposal */
-    public LinearizableReads(ReplicationGroup group, MemberChannels channels, Proposer proposer, Duration patience) {
+    /**
+     * Creates the read barrier of one replica.
+     *
+     * @param timeout how long a ReadIndex round may take before it falls back to an empty proposal
+     */
+    public LinearizableReads(ReplicationGroup group, MemberChannels channels, Proposer proposer, Duration timeout) {
         this.group = group;
         this.channels = channels;
         this.proposer = proposer;
-        this.patienceMillis = patience.toMillis();
+        this.timeoutMillis = timeout.toMillis();
     }
 
-    /** Completes once this member has applied everything that was committed anywhere before the call. */
+    /** Returns a future that completes once this member has applied everything that was committed before the call. */
     public CompletableFuture<Void> awaitCurrent() {
         return rounds.awaitCurrent();
     }
 
-    /** As {@link ReadBatcher#lagMillis}. */
+    /**
+     * Returns an upper bound on this member's staleness: the time since the last successful read barrier began, or
+     * {@link Long#MAX_VALUE} if there has been none.
+     */
     public long lagMillis() {
         return rounds.lagMillis();
     }
 
-    /** Keeps {@link #lagMillis} meaningful on a member that nobody reads from. Called every second. */
+    /**
+     * Runs a read barrier if none has succeeded for 10 seconds, so that {@link #lagMillis} stays meaningful on an idle
+     * member. Called once a second.
+     */
     public void tick() {
         if (rounds.lagMillis() > IDLE_MILLIS && group.leader() != null) {
             CompletableFuture<Void> unused = rounds.awaitCurrent();
         }
     }
 
-    /** Readers see the log up to an index. */
+    /** Reports that the log has been applied up to and including an index, and releases the reads that wait for it. */
     public void reached(long index) {
         applied = index;
         wake();
@@ -102,7 +114,8 @@ public final class LinearizableReads {
 
     private CompletableFuture<Void> round() {
         RaftServer.Division division = group.division();
-        // The first round is a proposal, because that also compares this member's ledger with the leader's.
+        // The first round is always a proposal, because applying it also compares this member's ledger with the
+        // leader's.
         if (division == null || proposer.refuses() || rounds.lagMillis() == Long.MAX_VALUE) {
             return proposer.proposeNothing();
         }
@@ -125,13 +138,16 @@ public final class LinearizableReads {
         return round.reached.exceptionallyCompose(failure -> proposer.proposeNothing());
     }
 
-    /** One question for the index that reads must wait for. */
+    /**
+     * One round of the ReadIndex protocol: obtains the leader's commit index, and waits until this member has applied
+     * it.
+     */
     private final class Round {
         final CompletableFuture<Void> reached = new CompletableFuture<>();
         private final RaftPeerId leader;
         private final long begunAt = System.nanoTime();
         private final Set<RaftPeerId> first = quickest;
-        private final Set<RaftPeerId> answered = ConcurrentHashMap.newKeySet();
+        private final Set<RaftPeerId> responded = ConcurrentHashMap.newKeySet();
         private final CompletableFuture<Void> slow = new CompletableFuture<>();
         private volatile boolean found;
 
@@ -141,11 +157,11 @@ public final class LinearizableReads {
 
         CompletableFuture<LogState> ask(RaftPeer member) {
             RaftPeerId id = member.getId();
-            CompletableFuture<LogState> answer = first.isEmpty() || first.contains(id) || id.equals(leader)
+            CompletableFuture<LogState> response = first.isEmpty() || first.contains(id) || id.equals(leader)
                     ? MemberService.logState(channels, member)
                     : slow.thenCompose(now -> MemberService.logState(channels, member));
-            return answer.thenApply(state -> {
-                answered.add(id);
+            return response.thenApply(state -> {
+                responded.add(id);
                 return state;
             });
         }
@@ -156,14 +172,14 @@ public final class LinearizableReads {
                 reached.completeExceptionally(failure);
                 return;
             }
-            quickest = Set.copyOf(answered);
+            quickest = Set.copyOf(responded);
             waiting.add(new PendingRead(index, reached));
             wake();
         }
 
         void checkTimeout() {
             long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begunAt);
-            if (millis >= patienceMillis) {
+            if (millis >= timeoutMillis) {
                 reached.completeExceptionally(new TimeoutException());
             } else if (millis >= SLOW_MILLIS && !found) {
                 slow.complete(null);
@@ -171,11 +187,14 @@ public final class LinearizableReads {
         }
     }
 
-    /** One timer serves many rounds. A timer for each would wake another thread each time. */
+    /**
+     * Schedules a periodic timeout check of the newest round. Rounds share this timer, because a timer for each would
+     * wake another thread for every read.
+     */
     private void scheduleTimeoutCheck() {
-        if (watching.compareAndSet(false, true)) {
+        if (timerScheduled.compareAndSet(false, true)) {
             SOON.execute(() -> {
-                watching.set(false);
+                timerScheduled.set(false);
                 Round round = newest;
                 if (round != null && !round.reached.isDone()) {
                     scheduleTimeoutCheck();
@@ -185,8 +204,8 @@ public final class LinearizableReads {
         }
     }
 
-    /** The failure of an empty proposal speaks of a write, which the reader has not made. */
-    private static CompletableFuture<Void> ofRead(Throwable failure) {
+    /** Rewords the unknown outcome of an empty proposal for a reader, since the original message refers to a write. */
+    private static CompletableFuture<Void> asReadFailure(Throwable failure) {
         return CompletableFuture.failedFuture(
                 Task.cause(failure) instanceof OutcomeUnknownException late
                         ? new OutcomeUnknownException(

@@ -7,48 +7,53 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers reads that must see everything committed before them. Reads that arrive during a round
- * share the next one, because the round under way may have begun before a write that they must see.
+ * Lets concurrent linearizable reads share one round of the read barrier. Reads that arrive during a round wait for the
+ * next one, because the current round may have begun before a write that they must see.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class ReadBatcher {
     private final Supplier<CompletableFuture<?>> round;
 
-    /** Completed by the next round; null if no read waits for one. */
+    /** The future shared by the reads that wait for the next round, or null if there are none. */
     @GuardedBy("this")
     private @Nullable CompletableFuture<Void> next;
 
     @GuardedBy("this")
     private boolean running;
 
-    /** When the newest round that succeeded began. */
+    /** The {@link System#nanoTime} at which the most recent successful round began. */
     @GuardedBy("this")
     private long currentAt;
 
     @GuardedBy("this")
     private boolean wasCurrent;
 
-    /** @param round completes once this member has applied everything that was committed before the call */
+    /**
+     * Creates a batcher.
+     *
+     * @param round starts a round, whose future completes once this member has applied everything committed before that
+     *     start
+     */
     ReadBatcher(Supplier<CompletableFuture<?>> round) {
         this.round = round;
     }
 
-    /** Completes once this member has applied everything that was committed anywhere before the call. */
+    /** Returns a future that completes once this member has applied everything that was committed before the call. */
     CompletableFuture<Void> awaitCurrent() {
-        CompletableFuture<Void> answer;
+        CompletableFuture<Void> nextRound;
         synchronized (this) {
             if (next == null) {
                 next = new CompletableFuture<>();
             }
-            answer = next;
+            nextRound = next;
             if (running) {
-                return answer.copy();
+                return nextRound.copy();
             }
             running = true;
         }
         begin();
-        return answer.copy();
+        return nextRound.copy();
     }
 
     private void begin() {
@@ -75,7 +80,10 @@ final class ReadBatcher {
         });
     }
 
-    /** Ratis throws while it closes its log. That must not leave a round under way for ever. */
+    /**
+     * Starts a round, converting an exception into a failed future. Ratis throws while it closes its log, which must
+     * not leave the round running for ever.
+     */
     private CompletableFuture<?> start() {
         try {
             return round.get();
@@ -92,7 +100,8 @@ final class ReadBatcher {
     }
 
     /**
-     * How long ago this member last had applied everything that was committed; {@link Long#MAX_VALUE} if it never had.
+     * Returns an upper bound on this member's staleness: the time since the last successful round began, or
+     * {@link Long#MAX_VALUE} if there has been none.
      */
     synchronized long lagMillis() {
         return wasCurrent ? TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - currentAt) : Long.MAX_VALUE;

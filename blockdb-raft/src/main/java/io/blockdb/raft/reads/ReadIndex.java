@@ -11,15 +11,15 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out how far this member must have applied the log before it answers a read. It writes nothing and trusts no
- * clock.
+ * Raft's ReadIndex protocol: determines the log index that this member must have applied before it serves a
+ * linearizable read. It appends nothing to the log, and relies on no clock.
  *
- * <p>The leader tells its last committed entry, and a majority of the members confirm that they are still in its term.
- * All of them answer after the read has begun. Terms only grow, so no later leader had been elected by then, and every
- * acknowledged write is at or before that entry. The same feature of Ratis accepts earlier confirmations, so a leader
- * that was paused answers with old data.
+ * <p>The leader reports its commit index, and a majority of the members confirm that they are still in its term. All of
+ * them respond after the read has begun. Terms only increase, so no later leader had been elected by then, and every
+ * acknowledged write is at or before that index. Ratis's own implementation accepts earlier confirmations, so that a
+ * leader that was paused can serve stale data.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class ReadIndex {
 
@@ -39,10 +39,12 @@ final class ReadIndex {
     }
 
     /**
-     * Asks as few members as possible. The future fails if the leader has changed, and has no time limit.
+     * Starts a round, and returns a future of the read index. If the leader and this follower form a majority, only the
+     * leader is queried. The future fails if the leader or the membership has changed, and has no timeout.
      *
-     * @param own this member's state now
-     * @param members all members, as the committed entry {@code own.configuration()} names them
+     * @param own this member's current state
+     * @param members all members, according to the committed configuration entry {@code own.configuration()}
+     * @param states requests the state of another member
      */
     static CompletableFuture<Long> ask(
             LogState own,
@@ -54,16 +56,16 @@ final class ReadIndex {
         for (RaftPeer member : members) {
             boolean leads = member.getId().equals(leader);
             if (own.isOf(member, own.term())) {
-                round.take(member, leads, own);
+                round.onResponse(member, leads, own);
             } else if (leads || !leaderSuffices) {
                 CompletableFuture<?> unused =
-                        states.apply(member).whenComplete((state, failure) -> round.take(member, leads, state));
+                        states.apply(member).whenComplete((state, failure) -> round.onResponse(member, leads, state));
             }
         }
         return round.index;
     }
 
-    private void take(RaftPeer member, boolean leads, @Nullable LogState state) {
+    private void onResponse(RaftPeer member, boolean leads, @Nullable LogState state) {
         if (state == null || !state.isOf(member, own.term()) || (leads && !leadsSameMembers(state))) {
             if (leads) {
                 index.completeExceptionally(new IOException("the leader or the members have changed"));
@@ -80,7 +82,10 @@ final class ReadIndex {
         return state.committed() != LogState.NO_LEADER && state.configuration() == own.configuration();
     }
 
-    /** Counts a member. Returns the index once the leader and a majority have answered. */
+    /**
+     * Counts one member's confirmation of the term. Returns the read index once a majority and the leader have
+     * responded, and {@link LogState#NO_LEADER} until then.
+     */
     private synchronized long confirm(LogState state) {
         confirmations++;
         if (leadsSameMembers(state)) {

@@ -7,29 +7,30 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /**
- * The threads that wait until a member has applied more of the log.
+ * Lets threads wait for a condition that becomes true as this member applies the Raft log.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class ApplyWaiters {
     private final Map<Thread, BooleanSupplier> waiting = new ConcurrentHashMap<>();
 
     /**
-     * Waits until a condition holds, the time is over, or the thread is interrupted. Returns whether it holds.
+     * Blocks until a condition holds, the timeout expires, or the thread is interrupted. Returns whether the condition
+     * holds.
      *
-     * @param reached must not block, because the thread that applies the log also calls it
+     * @param condition must not block, because the apply thread also evaluates it
      */
-    public boolean await(BooleanSupplier reached, long millis) {
+    public boolean await(BooleanSupplier condition, long millis) {
         Thread self = Thread.currentThread();
         long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
-        waiting.put(self, reached);
+        waiting.put(self, condition);
         try {
-            while (!reached.getAsBoolean()) {
-                long left = end - System.nanoTime();
-                if (left <= 0 || self.isInterrupted()) {
+            while (!condition.getAsBoolean()) {
+                long remainingNanos = end - System.nanoTime();
+                if (remainingNanos <= 0 || self.isInterrupted()) {
                     return false;
                 }
-                LockSupport.parkNanos(left);
+                LockSupport.parkNanos(remainingNanos);
             }
             return true;
         } finally {
@@ -37,10 +38,10 @@ public final class ApplyWaiters {
         }
     }
 
-    /** Wakes the threads whose conditions hold now. */
+    /** Wakes the threads whose conditions now hold. */
     public void wake() {
-        waiting.forEach((thread, reached) -> {
-            if (reached.getAsBoolean()) {
+        waiting.forEach((thread, condition) -> {
+            if (condition.getAsBoolean()) {
                 LockSupport.unpark(thread);
             }
         });

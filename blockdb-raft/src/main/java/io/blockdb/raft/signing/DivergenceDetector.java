@@ -41,21 +41,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compares this member's ledger with those of the others: before it serves, before it signs, and when a block differs
- * from the leader's. A member whose ledger cannot have a majority stops. While silent members could still give it one,
- * it only pauses.
+ * Detects whether this member's ledger has diverged from those of the other members. It compares them before the member
+ * serves, before it signs, and when a block differs from the leader's. The member stops if its ledger cannot have a
+ * majority. It only pauses while unreachable members could still form one with it.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class DivergenceDetector {
     private static final Logger LOG = LoggerFactory.getLogger(DivergenceDetector.class);
 
-    /** How long a member waits until it has applied the block that it is asked for. */
+    /** How long a request for a block's hashes waits for this member to apply that block. */
     private static final long APPLY_MILLIS = 2_000;
 
-    private static final long ANSWER_MILLIS = 3_000;
+    private static final long RESPONSE_TIMEOUT_MILLIS = 3_000;
 
-    /** The calls of members that are ahead of this one. */
+    /** The requests from other members that are waiting for this member to apply more of the log. */
     public final ApplyWaiters waiters = new ApplyWaiters();
 
     private final ReplicaHost host;
@@ -68,25 +68,25 @@ public final class DivergenceDetector {
     private final Consumer<DivergedHistoryException> outvoted;
     private final AtomicBoolean comparing = new AtomicBoolean();
 
-    /** The members whose difference is in the log. */
+    /** The members whose divergence has already been logged, so that it is reported only once. */
     private final Set<RaftPeer> reported = ConcurrentHashMap.newKeySet();
 
-    /** The last root that each member has reported without being asked for it. */
+    /** The most recent Merkle root that each member has reported during signing, by Raft id. */
     private final Map<String, RootReport> roots = new ConcurrentHashMap<>();
 
-    private volatile String doubt = "";
+    private volatile String pauseReason = "";
 
-    /** The term whose leader was found to have all blocks of this member; -1 for none. */
+    /** The last term whose leader was verified to have all of this member's blocks, or -1 for none. */
     private volatile long checkedTerm = -1;
 
-    /** Whether this member was outvoted, and has yet to find where its ledger leaves the leader's. */
+    /** Whether this member was outvoted, and has yet to record where its ledger forks from the leader's. */
     private volatile boolean seeksFork;
 
     /**
-     * What another member's ledger is beside this one's.
+     * The result of comparing another member's ledger with this member's.
      *
      * @param blocks how many blocks were compared
-     * @param difference what it has instead; empty if it has the same
+     * @param difference a description of the divergence, or an empty string if the ledgers agree
      */
     private record Comparison(long blocks, String difference) {
         boolean agrees() {
@@ -94,7 +94,11 @@ public final class DivergenceDetector {
         }
     }
 
-    /** @param outvoted called when this member's ledger cannot have a majority */
+    /**
+     * Creates the detector of one replica.
+     *
+     * @param outvoted called when this member's ledger cannot have a majority
+     */
     public DivergenceDetector(
             ReplicaHost host,
             ReplicationGroup group,
@@ -114,7 +118,10 @@ public final class DivergenceDetector {
         this.outvoted = outvoted;
     }
 
-    /** This member's ledger after its first blocks. Waits for them for a while, because another member may be ahead. */
+    /**
+     * Returns the last block hash and the Merkle root of this ledger's first {@code blocks} blocks. Waits briefly for
+     * those blocks, because the requesting member may be ahead.
+     */
     public LedgerHashes at(long blocks) throws IOException {
         if (!waiters.await(() -> BlockTransfer.blocks(engine.get()) >= blocks, APPLY_MILLIS)) {
             throw new IOException("this member does not have " + blocks + " blocks yet");
@@ -123,18 +130,23 @@ public final class DivergenceDetector {
                 engine.get().pointAt(blocks).lastHash(), engine.get().rootAt(blocks));
     }
 
-    /** This member's report of all that it has applied. */
+    /** Returns this member's block count and Merkle root, covering all blocks that it has applied. */
     RootReport ownRoot() throws IOException {
         long blocks = engine.get().publishedBlocks();
         return new RootReport(host.peerId(), blocks, engine.get().rootAt(blocks));
     }
 
-    /** Takes the report of another member, so that {@link #requireSameRoot} need not ask it for the same tree. */
+    /**
+     * Remembers another member's Merkle root, so that {@link #requireSameRoot} need not request it for the same tree.
+     */
     public void record(RootReport report) {
         roots.put(report.member(), report);
     }
 
-    /** A follower answers once it knows of the commit. A leader would otherwise announce that after 20 ms. */
+    /**
+     * Makes the leader send its commit index to a follower at once, instead of after 20 ms. The follower cannot respond
+     * about the newest blocks until it learns of their commit.
+     */
     void announceCommit(RaftPeer follower) {
         RaftServer.Division division = group.activeDivision();
         if (division != null) {
@@ -144,9 +156,10 @@ public final class DivergenceDetector {
     }
 
     /**
-     * Returns as soon as a majority of the members, this one included, has the same root.
+     * Blocks until a majority of the members, including this one, have reported the same Merkle root for the first
+     * {@code blocks} blocks.
      *
-     * @throws CannotSignException if there is no such majority now
+     * @throws CannotSignException if there is currently no such majority
      */
     public void requireSameRoot(long blocks, Hash root) throws IOException {
         if (group.peers().isEmpty()) {
@@ -162,10 +175,10 @@ public final class DivergenceDetector {
         if (known > members / 2) {
             return;
         }
-        List<CompletableFuture<Boolean>> asked = new ArrayList<>();
+        List<CompletableFuture<Boolean>> requests = new ArrayList<>();
         for (RaftPeer peer : unknown) {
             announceCommit(peer);
-            asked.add(MemberService.state(channels.to(peer), blocks, ANSWER_MILLIS)
+            requests.add(MemberService.state(channels.to(peer), blocks, RESPONSE_TIMEOUT_MILLIS)
                     .thenApply(state -> {
                         if (!state.root().equals(root)) {
                             compare();
@@ -173,9 +186,9 @@ public final class DivergenceDetector {
                         return state.root().equals(root);
                     }));
         }
-        QuorumReplies.await(asked, same -> same, members / 2 + 1 - known);
+        QuorumReplies.await(requests, same -> same, members / 2 + 1 - known);
         long same = known
-                + asked.stream()
+                + requests.stream()
                         .filter(each -> QuorumReplies.arrived(each) && each.join())
                         .count();
         if (same <= members / 2) {
@@ -185,20 +198,24 @@ public final class DivergenceDetector {
     }
 
     /**
-     * Why this member pauses: its ledger differs from another one, and no majority has decided. Empty if it does not.
+     * Returns why this member is paused, or an empty string if it is not. It pauses while its ledger differs from
+     * another and neither has a majority.
      */
     public String pauseReason() {
-        return doubt;
+        return pauseReason;
     }
 
-    /** Called once a second. */
+    /** Repeats the comparison while this member is paused. Called once a second. */
     public void tick() {
-        if (!doubt.isEmpty()) {
+        if (!pauseReason.isEmpty()) {
             compare();
         }
     }
 
-    /** Compares this member's ledger with all others, after a difference was seen. Returns at once. */
+    /**
+     * Starts comparing this member's ledger with all others in the background, unless a comparison is running. Called
+     * when a difference is suspected.
+     */
     public void compare() {
         if (!group.isHalted() && comparing.compareAndSet(false, true)) {
             workers.execute(() -> {
@@ -214,43 +231,45 @@ public final class DivergenceDetector {
     }
 
     /**
-     * Returns as soon as a majority of the members, this one included, has what this one has applied.
+     * Blocks until a majority of the members, including this one, agree with the ledger that this member has applied.
+     * Stops or pauses this member if others disagree.
      *
-     * @throws IOException if there is no such majority now
+     * @throws IOException if there is currently no such majority
      */
     public void requireMajority() throws IOException {
         AppliedPoint own = applied.get();
         if (own == null) {
             throw new IOException("this member has applied nothing yet");
         }
-        Map<RaftPeer, CompletableFuture<Comparison>> asked = new LinkedHashMap<>();
+        Map<RaftPeer, CompletableFuture<Comparison>> requests = new LinkedHashMap<>();
         for (RaftPeer peer : group.others()) {
-            asked.put(peer, BlockingCalls.start(workers, () -> compareWithPeer(peer, own)));
+            requests.put(peer, BlockingCalls.start(workers, () -> compareWithPeer(peer, own)));
         }
-        int members = asked.size() + 1;
-        QuorumReplies.await(asked.values(), Comparison::agrees, members / 2);
-        List<Comparison> verdicts = asked.values().stream()
+        int members = requests.size() + 1;
+        QuorumReplies.await(requests.values(), Comparison::agrees, members / 2);
+        List<Comparison> comparisons = requests.values().stream()
                 .filter(QuorumReplies::arrived)
                 .map(CompletableFuture::join)
                 .toList();
-        List<String> differences = verdicts.stream()
+        List<String> differences = comparisons.stream()
                 .filter(comparison -> !comparison.agrees())
                 .map(Comparison::difference)
                 .toList();
-        if (verdicts.size() - differences.size() >= members / 2) {
-            doubt = "";
-            asked.forEach(this::reportIfDifferent);
+        if (comparisons.size() - differences.size() >= members / 2) {
+            pauseReason = "";
+            requests.forEach(this::reportIfDifferent);
             return;
         }
         if (2 * differences.size() >= members) {
             throw stop(String.join("; ", differences));
         }
-        if (!differences.isEmpty() && doubt.isEmpty()) {
-            doubt = "the ledgers of this cluster differ, and none has a majority: " + String.join("; ", differences)
-                    + ". Start the members that do not answer";
-            LOG.error("{}", doubt);
+        if (!differences.isEmpty() && pauseReason.isEmpty()) {
+            pauseReason = "the ledgers of this cluster differ, and none has a majority: "
+                    + String.join("; ", differences) + ". Start the members that do not answer";
+            LOG.error("{}", pauseReason);
         }
-        throw new IOException(doubt.isEmpty() ? "waiting until a majority confirms this member's ledger" : doubt);
+        throw new IOException(
+                pauseReason.isEmpty() ? "waiting until a majority confirms this member's ledger" : pauseReason);
     }
 
     private DivergedHistoryException stop(String differences) {
@@ -261,7 +280,10 @@ public final class DivergenceDetector {
         return stop;
     }
 
-    /** Called once a second, also before this member serves. May take seconds. */
+    /**
+     * Checks this member's ledger against the leader's or, if this member was outvoted, records where they fork. Called
+     * once a second, even before this member serves, and may block for seconds.
+     */
     public void checkLeader() {
         try {
             if (seeksFork) {
@@ -271,7 +293,7 @@ public final class DivergenceDetector {
                     seeksFork = false;
                 }
             } else if (!group.isHalted()) {
-                // After a majority was set back, this member may win an election and then commit nothing.
+                // If a majority was rolled back to old disks, this member may win an election and then commit nothing.
                 boolean follows = group.leads() || checkedTerm == group.term();
                 if (!follows || host.hasProblem(group.shard())) {
                     compare();
@@ -284,9 +306,9 @@ public final class DivergenceDetector {
     }
 
     /**
-     * Compares this member's ledger with that of each new leader. Raft promises that a leader has all that was
-     * committed. A majority that was set back to older copies breaks that promise, and Ratis then only fails to catch
-     * up.
+     * Checks once per term that the leader has all of this member's blocks, and stops this member if it does not. Raft
+     * guarantees that a leader has every committed entry. A majority that was rolled back to old disks breaks that
+     * guarantee, and the only symptom in Ratis is a failure to catch up.
      */
     public void requireLeaderHasAll() throws IOException {
         if (group.leader() == null) {
@@ -299,18 +321,19 @@ public final class DivergenceDetector {
             return;
         }
         Channel channel = channels.to(leader.raftAddress());
-        // A leader that a majority confirms has applied all that was committed before the question.
+        // The leader may only be lagging. Once a majority confirms it, it has applied everything committed before this
+        // request.
         long blocks = leader.blocks() >= own.blocks()
                 ? leader.blocks()
-                : MemberService.confirm(channel, ANSWER_MILLIS).blocks();
+                : MemberService.confirm(channel, RESPONSE_TIMEOUT_MILLIS).blocks();
         if (blocks < own.blocks()) {
             if (leader.details().peerId().isEmpty()) {
-                return; // A release that does not say its id cannot confirm either.
+                return; // An older release, which reports no id, cannot confirm its leadership either.
             }
             throw stop(leader.nodeId() + " leads with " + blocks + " blocks, and this member has " + own.blocks()
                     + ". The others may have been set back to older copies");
         }
-        if (!Task.await(MemberService.state(channel, own.blocks(), ANSWER_MILLIS))
+        if (!Task.await(MemberService.state(channel, own.blocks(), RESPONSE_TIMEOUT_MILLIS))
                 .lastHash()
                 .equals(own.lastHash())) {
             requireMajority();
@@ -318,7 +341,7 @@ public final class DivergenceDetector {
         checkedTerm = term;
     }
 
-    /** What the leader of this group says of itself; null if no other member leads it. */
+    /** Returns the status of this Raft group's leader, or null if no other member is found to lead it. */
     private @Nullable MemberInfo otherLeader() {
         RaftPeer known = group.leader();
         RaftGroupId id = group.id();
@@ -331,22 +354,26 @@ public final class DivergenceDetector {
         return null;
     }
 
-    private void reportIfDifferent(RaftPeer peer, CompletableFuture<Comparison> answer) {
-        CompletableFuture<?> unused = answer.thenAccept(comparison -> {
+    private void reportIfDifferent(RaftPeer peer, CompletableFuture<Comparison> response) {
+        CompletableFuture<?> unused = response.thenAccept(comparison -> {
             if (comparison.agrees()) {
                 reported.remove(peer);
             } else {
                 if (reported.add(peer)) {
                     LOG.error("a ledger differs from that of the majority: {}", comparison.difference());
                 }
-                MemberService.compare(channels.to(peer), comparison.blocks(), ANSWER_MILLIS);
+                MemberService.compare(channels.to(peer), comparison.blocks(), RESPONSE_TIMEOUT_MILLIS);
             }
         });
     }
 
-    /** @throws IOException if the member does not answer */
+    /**
+     * Compares another member's ledger and applied log position with this member's.
+     *
+     * @throws IOException if that member does not respond
+     */
     private Comparison compareWithPeer(RaftPeer peer, AppliedPoint own) throws IOException {
-        CompletableFuture<Boolean> otherLog = MemberService.applied(channels.to(peer), ANSWER_MILLIS)
+        CompletableFuture<Boolean> otherLog = MemberService.applied(channels.to(peer), RESPONSE_TIMEOUT_MILLIS)
                 .thenApplyAsync(other -> contradicts(own, other), workers)
                 .exceptionally(silentOrOlderRelease -> false);
         Comparison ledgers = compareLedgers(peer, own);
@@ -356,7 +383,10 @@ public final class DivergenceDetector {
                 : ledgers;
     }
 
-    /** Whether two points cannot be on one log. Each entry has one term, and terms never fall. */
+    /**
+     * Returns whether two applied points cannot belong to the same Raft log, in which each index has one term and terms
+     * never decrease.
+     */
     private boolean contradicts(AppliedPoint own, AppliedPoint other) {
         if (other.index() < 0 || own.index() < 0) {
             return false;
@@ -371,7 +401,8 @@ public final class DivergenceDetector {
 
     private Comparison compareLedgers(RaftPeer peer, AppliedPoint own) throws IOException {
         try {
-            LedgerHashes state = Task.await(MemberService.state(channels.to(peer), own.blocks(), ANSWER_MILLIS));
+            LedgerHashes state =
+                    Task.await(MemberService.state(channels.to(peer), own.blocks(), RESPONSE_TIMEOUT_MILLIS));
             return compareWithPeer(peer, own.blocks(), state.lastHash());
         } catch (IOException notThere) {
             MemberInfo info = peerDirectory.fetchInfo(peer);
@@ -385,7 +416,7 @@ public final class DivergenceDetector {
                         info.nodeId() + " has " + details.appliedBlocks() + " blocks after the same writes, and this"
                                 + " member has " + own.blocks());
             }
-            // It is only behind, such as with a full disk.
+            // The other member is only behind, perhaps with a full disk, so compare at its height.
             return compareWithPeer(peer, info.blocks(), Hash.parse(info.lastHash()));
         }
     }

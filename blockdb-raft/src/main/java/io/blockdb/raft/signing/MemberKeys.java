@@ -37,33 +37,41 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the ledger's active keys equal to its members: each member has a key of its own, and nobody else has one.
+ * Keeps the ledger's active signing keys in step with the cluster's membership: each member has its own key, and no
+ * other node has one.
  *
- * <p>An ordinary write adds a member's key to the ledger. Then another member, whose key is older, signs a checkpoint
- * that covers this write. Whoever trusts the older key can follow to the new one. While no member can sign, no key is
- * added or retired: an operator puts a key back, or declares the keys lost.
+ * <p>An ordinary write adds a member's key to the ledger. Another member, with an older key, then <i>introduces</i> it
+ * by signing a checkpoint that covers this write. A verifier that trusts the older key can thus extend its trust to the
+ * new one. While no member can sign, no key is added or retired: an operator must restore a key, or declare the keys
+ * lost.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class MemberKeys {
     private static final Logger LOG = LoggerFactory.getLogger(MemberKeys.class);
 
-    /** Signing may read back what was never signed before. */
+    /**
+     * The timeout for another member's signature. It is long, because that member may first have to read back all
+     * unsigned blocks.
+     */
     private static final long SIGN_MILLIS = 60_000;
 
-    private static final long ANSWER_MILLIS = 2_000;
+    private static final long RESPONSE_TIMEOUT_MILLIS = 2_000;
     private static final long SETTLE_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
     private static final long REVIEW_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final long CENSUS_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     /**
-     * The founder of a cluster may begin to sign a moment after the member that asks it. So one refusal settles
-     * nothing.
+     * How many consecutive attempts must find no member able to introduce this member's key before it counts as stuck.
+     * One is not enough, because a cluster's founder may begin signing just after it was asked.
      */
     private static final int ATTEMPTS_WITHOUT_HELP = 5;
 
-    /** The servers of a new generation join one after the other. Each keeps its key if it comes within this time. */
+    /**
+     * How long a node must be absent from the membership before its key is retired. The servers of a new generation
+     * join one at a time, and each keeps its key if it joins within this period.
+     */
     private static final long ABSENT_NANOS = TimeUnit.SECONDS.toNanos(60);
 
     private final String self;
@@ -73,20 +81,26 @@ public final class MemberKeys {
     private final Supplier<BlockDb> database;
     private final KeyFiles files;
 
-    private volatile boolean done;
+    private volatile boolean introduced;
     private volatile boolean settled;
     private int attemptsWithoutHelp;
     private volatile String problem = "";
 
-    /** Whether this member cannot sign, and no other member can help it to. */
+    /** Whether this member cannot sign, and needs an operator because no other member can introduce its key. */
     private volatile boolean stuck;
 
-    /** What is wrong with a key that this member has; empty if nothing is. */
+    /**
+     * Describes why one of this member's keys does not count as a separate signer, or is empty if there is no such
+     * conflict.
+     */
     private volatile String conflict = "";
 
     private long reviewedAt = System.nanoTime();
 
-    /** Since when the node of a key has not been a member, by the id of the key. */
+    /**
+     * For each active key whose node is not a member, the {@link System#nanoTime} at which that was first seen, by key
+     * id.
+     */
     private Map<String, Long> absentSince = Map.of();
 
     public MemberKeys(
@@ -104,30 +118,32 @@ public final class MemberKeys {
         this.files = files;
     }
 
-    /** Whether this member has a key that verifiers can follow. */
+    /** Returns whether this member has an introduced key, which verifiers can trace back to an older one. */
     public boolean canSign() {
-        return done;
+        return introduced;
     }
 
-    /** Why this member cannot sign without an operator; null if it can, or is about to. */
+    /** Returns why this member needs an operator before it can sign, or null if it can sign or soon will. */
     public @Nullable String whyStuck() {
         return stuck ? problem : null;
     }
 
-    /** What an operator must do about the keys of this member; empty if nothing. */
+    /** Returns a warning about this member's keys for the operator, or an empty string if there is none. */
     public String warning() {
         return stuck ? "it cannot sign: " + problem : conflict;
     }
 
     /**
-     * Whether this member has been able to sign, or no other member could help it to. Until then it needs the others.
+     * Returns whether the introduction of this member's key has ended: the member has been able to sign, or it is
+     * stuck. Until then, it depends on the other members.
      */
     public boolean isSettled() {
         return settled;
     }
 
     /**
-     * A new member serves before its key is introduced. The wait has a limit, because two such members ask each other.
+     * Blocks until {@link #isSettled}, because a new member serves before its key is introduced. The wait has a
+     * timeout, because two new members may be waiting for each other.
      */
     public void awaitSettled() {
         long begin = System.nanoTime();
@@ -138,25 +154,28 @@ public final class MemberKeys {
         }
     }
 
-    /** This member was removed, so its key is retired. */
+    /** Resets the key state after this member's removal from the cluster, which retires its key. */
     public void forget() {
-        done = false;
+        introduced = false;
         settled = false;
         stuck = false;
         conflict = "";
     }
 
-    /** Takes the next steps. Called once a second while this member serves. */
+    /**
+     * Gets this member's key introduced if necessary, and every 10 seconds checks for shared keys and retires those of
+     * former members. Called once a second while this member serves.
+     */
     public synchronized void tick() {
         boolean reviews = System.nanoTime() - reviewedAt > REVIEW_NANOS;
         if (reviews) {
             reviewedAt = System.nanoTime();
         }
-        boolean signed = done;
-        if (!done || reviews) {
-            prepare();
+        boolean signed = introduced;
+        if (!introduced || reviews) {
+            ensureOwnKey();
         }
-        if (reviews || done != signed || !conflict.isEmpty()) {
+        if (reviews || introduced != signed || !conflict.isEmpty()) {
             findConflict();
         }
         if (reviews) {
@@ -164,14 +183,14 @@ public final class MemberKeys {
         }
     }
 
-    /** Asks the other members which keys they have, and whether they can sign. */
+    /** Asks the other members which private keys they hold, and whether they can sign. */
     public KeyCensus census() {
-        Map<String, MemberInfo.Details> answers = new HashMap<>();
-        peerDirectory.fetchAll().forEach(info -> answers.put(info.nodeId(), info.details()));
+        Map<String, MemberInfo.Details> responses = new HashMap<>();
+        peerDirectory.fetchAll().forEach(info -> responses.put(info.nodeId(), info.details()));
         List<KeyCensus.Member> others = new ArrayList<>();
         for (RaftPeer peer : group.otherMembers()) {
             String name = Voter.nameOf(peer.getId());
-            MemberInfo.Details details = answers.get(name);
+            MemberInfo.Details details = responses.get(name);
             others.add(details == null ? new KeyCensus.Member(name, null, false) : ask(peer, name, details));
         }
         return new KeyCensus(others);
@@ -180,7 +199,7 @@ public final class MemberKeys {
     private KeyCensus.Member ask(RaftPeer peer, String name, MemberInfo.Details details) {
         try {
             Set<String> held = heldBy(channels.to(peer));
-            // A member that does not serve has not tried its keys yet.
+            // A member that is not serving has not tried its keys yet, so report them as unknown.
             boolean untried =
                     !held.isEmpty() && !details.canSign() && !details.problem().isEmpty();
             return new KeyCensus.Member(name, untried ? null : held, details.canSign() && !held.isEmpty());
@@ -191,17 +210,18 @@ public final class MemberKeys {
     }
 
     private static Set<String> heldBy(Channel member) throws IOException {
-        Set<String> held = new HashSet<>(MemberService.keys(member, ANSWER_MILLIS));
+        Set<String> held = new HashSet<>(MemberService.keys(member, RESPONSE_TIMEOUT_MILLIS));
         held.remove("");
         return held;
     }
 
     /**
-     * After lost keys were replaced: takes this member's next steps, and waits some seconds for those of the others.
+     * Sets up this member's key after lost keys were replaced, and waits up to 20 seconds until the other reachable
+     * members can sign.
      */
     public void awaitNewKeys() {
         synchronized (this) {
-            prepare();
+            ensureOwnKey();
         }
         long begin = System.nanoTime();
         while (census().others().stream().anyMatch(other -> other.held() != null && !other.signs())
@@ -213,16 +233,16 @@ public final class MemberKeys {
 
     // ---- This member's key
 
-    private void prepare() {
-        boolean helpless;
+    private void ensureOwnKey() {
+        boolean needsOperator;
         try {
             long height = database.get().addNodeKey();
-            done = height < 0 || introduce(height);
-            if (done && height >= 0) {
+            introduced = height < 0 || introduce(height);
+            if (introduced && height >= 0) {
                 announceKeysAddedAt(height);
             }
-            helpless = !done && census().signer() == null;
-            if (helpless) {
+            needsOperator = !introduced && census().signer() == null;
+            if (needsOperator) {
                 report("no other member can sign, so none can introduce its key. If no member is down, run"
                         + " 'blockdb-cli --url URL key rotate --lost', and give verifiers the new keys");
             }
@@ -230,16 +250,19 @@ public final class MemberKeys {
             report(String.valueOf(e.getMessage()));
             return;
         } catch (IOException e) {
-            done = false;
-            helpless = true;
+            introduced = false;
+            needsOperator = true;
             report(String.valueOf(e.getMessage()));
         }
-        attemptsWithoutHelp = helpless ? attemptsWithoutHelp + 1 : 0;
-        stuck = helpless && (stuck || group.others().isEmpty() || attemptsWithoutHelp >= ATTEMPTS_WITHOUT_HELP);
-        settled = settled || done || stuck;
+        attemptsWithoutHelp = needsOperator ? attemptsWithoutHelp + 1 : 0;
+        stuck = needsOperator && (stuck || group.others().isEmpty() || attemptsWithoutHelp >= ATTEMPTS_WITHOUT_HELP);
+        settled = settled || introduced || stuck;
     }
 
-    /** A server that has joined by itself has passed through no command that could say this. */
+    /**
+     * Logs a warning that this member has a new key. A server that joined automatically ran no command that could have
+     * told the operator.
+     */
     private void announceKeysAddedAt(long height) throws IOException {
         for (LedgerKey key : database.get().keys()) {
             if (key.active() && key.node().equals(self) && key.height() == height) {
@@ -258,25 +281,28 @@ public final class MemberKeys {
         }
     }
 
-    /** Has any other member sign the block that added this member's key. Returns whether one has. */
+    /**
+     * Asks the other members to sign a checkpoint that covers the block that added this member's key. Returns whether
+     * one of them did.
+     */
     private boolean introduce(long height) throws IOException {
-        List<CompletableFuture<Checkpoint>> asked = group.others().stream()
+        List<CompletableFuture<Checkpoint>> requests = group.others().stream()
                 .map(peer -> MemberService.checkpoint(channels.to(peer), height, SIGN_MILLIS))
                 .toList();
-        QuorumReplies.await(asked, signed -> true, 1);
-        for (CompletableFuture<Checkpoint> answer : asked) {
-            if (QuorumReplies.arrived(answer)) {
-                database.get().acceptCheckpoint(answer.join());
+        QuorumReplies.await(requests, signed -> true, 1);
+        for (CompletableFuture<Checkpoint> response : requests) {
+            if (QuorumReplies.arrived(response)) {
+                database.get().acceptCheckpoint(response.join());
                 return true;
             }
         }
         LOG.debug(
                 "no member has introduced the key: {}",
-                asked.stream().map(QuorumReplies::failure).toList());
+                requests.stream().map(QuorumReplies::failure).toList());
         return false;
     }
 
-    /** The ids of the active keys whose private side this server has. A stolen key counts as lost. */
+    /** Returns the ids of the active keys whose private key this server holds. Compromised keys are excluded. */
     public List<String> held() throws IOException {
         Set<String> stolen = database.get().stolenKeys().keySet();
         List<String> ids = new ArrayList<>();
@@ -289,10 +315,10 @@ public final class MemberKeys {
     }
 
     /**
-     * Puts aside the keys of other members before this server joins. A data directory has them if it was copied, and
-     * two servers with one key would count as one signer.
+     * Archives the private keys of other members before this server joins. A copied data directory contains such keys,
+     * and two servers with one key would count as one signer.
      *
-     * @param source the member that this server joins. It may hold a key that has no member's name
+     * @param source the member that this server joins. It may hold a key that is not registered under any member's name
      */
     public void dropKeysOfOthers(Collection<String> members, MemberInfo source) throws IOException {
         Set<String> ofSource = Set.of();
@@ -315,7 +341,10 @@ public final class MemberKeys {
         }
     }
 
-    /** Looks for a key of this member that verifiers would not count as a signer of its own. */
+    /**
+     * Checks whether verifiers would count one of this member's keys as the same signer as another member, and records
+     * that as {@link #conflict}.
+     */
     private void findConflict() {
         try {
             List<String> held = held();
@@ -329,14 +358,21 @@ public final class MemberKeys {
             if (!found.isEmpty() && !found.equals(conflict)) {
                 LOG.warn("this member needs attention: {}", found);
             }
-            done &= !held.isEmpty(); // An operator who has followed the advice does not wait for the next review.
+            introduced &=
+                    !held
+                            .isEmpty(); // If the operator has deleted the shared key, create a new one without waiting
+                                        // for the
+            // next review.
             conflict = found;
         } catch (IOException | IllegalStateException e) {
             LOG.debug("the keys of the members are compared later", e);
         }
     }
 
-    /** Of the members that share a key, one keeps it and gets no advice. So the advice never destroys the last copy. */
+    /**
+     * Describes a key's conflict with another member, with advice, or returns an empty string. Of the members that
+     * share a key, one is never advised to delete it, so the last copy survives.
+     */
     private String conflictOf(LedgerKey key, KeyCensus census) {
         String id = key.key().keyId();
         SortedSet<String> holders = new TreeSet<>(census.holders(key));
@@ -357,9 +393,9 @@ public final class MemberKeys {
     // ---- The keys of former members
 
     /**
-     * Retires the keys of nodes that are no members, if this member leads.
+     * Retires the keys of nodes that are no longer members. Does nothing unless this member is the leader.
      *
-     * @param removed a member that was just removed, whose keys go at once; empty for none
+     * @param removed the name of a member that was just removed, whose keys are retired without delay; empty for none
      */
     public synchronized void retire(String removed) {
         try {
@@ -367,12 +403,13 @@ public final class MemberKeys {
             if (orphans.isEmpty()) {
                 return;
             }
-            // The key of a former single server may have another name than its member.
+            // Exclude the keys that this member holds: a former standalone server's key may be registered under another
+            // name.
             List<String> held = held();
             List<LedgerKey> missing = orphans.stream()
                     .filter(key -> !held.contains(key.key().keyId()))
                     .toList();
-            for (LedgerKey key : census().lost(missing, done && !held.isEmpty())) {
+            for (LedgerKey key : census().lost(missing, introduced && !held.isEmpty())) {
                 database.get()
                         .shard()
                         .write("", List.of(new Operation.RetireKey(key.key(), key.node())), List.of(), null);

@@ -29,29 +29,35 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.ratis.protocol.RaftPeer;
 
 /**
- * Collects the signatures of a majority of the members under one checkpoint.
+ * Collects the signatures of a majority of the members on one checkpoint.
  *
- * <p>If a caller needs only some signatures, only the members that were quickest before are asked, with one call each.
- * If one of them is slow, refuses or runs an older release, all members are asked.
+ * <p>If the caller needs only some signatures, only the members that signed fastest before are asked, with one call
+ * each. If one of them is slow, rejects the request or runs an older release, all members are asked.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class QuorumSigner {
-    /** As a number of signatures: those of every member that answers in time. */
+    /** The signature count that requests a signature from every member that responds in time. */
     public static final int ALL = Integer.MAX_VALUE;
 
-    /** How long the quickest members get before all are asked. */
+    /** The timeout for the fastest members, after which all members are asked. */
     private static final long SLOW_MILLIS = 100;
 
-    /** A member may have to read back what it has not signed before. */
+    /**
+     * The timeout for a member's signature. It is long, because the member may first have to read back all unsigned
+     * blocks.
+     */
     private static final long SIGN_MILLIS = 30_000;
 
-    /** How long the others get once a majority has signed. A verifier may ask for more signatures than a majority. */
+    /**
+     * How long to wait for the remaining members once a majority has signed. A verifier may require more signatures
+     * than a majority.
+     */
     private static final long GRACE_MILLIS = 500;
 
     /**
-     * Each proved table that is read has two checkpoints in use: the confirmation of its root, and the count of its
-     * tail.
+     * The capacity of the {@link #complete} cache. Each proved table that is being read uses two checkpoints: one that
+     * confirms its root, and one that counts its later entries.
      */
     private static final int COMPLETE_MAX = 256;
 
@@ -60,19 +66,20 @@ public final class QuorumSigner {
     private final PeerDirectory peerDirectory;
     private final DivergenceDetector roots;
 
-    /** The running or the last round for each number of signatures. */
+    /** The running or most recent signing round, for each number of required signatures. */
     private final Map<Integer, CompletableFuture<Checkpoint>> rounds = new ConcurrentHashMap<>();
 
     private volatile Ranking quickest = new Ranking(-1, List.of());
 
-    /** The last checkpoints of this member that all members have signed, and the results. */
+    /** A cache from this member's recent checkpoints to the same checkpoints with the signatures of all members. */
     private final Map<Checkpoint, Checkpoint> complete = new ConcurrentHashMap<>();
 
-    /** The running rounds of {@link #collectAll}. */
+    /** The running rounds of {@link #collectAll}, by checkpoint. */
     private final Map<Checkpoint, CompletableFuture<Checkpoint>> collecting = new ConcurrentHashMap<>();
 
     /**
-     * The members in the order in which they have signed. It holds for one term, because a leader applies blocks first.
+     * The other members, in the order in which their signatures arrived. The order is valid for one term only, because
+     * the leader applies blocks first.
      */
     private record Ranking(long term, Collection<RaftPeer> members) {}
 
@@ -85,9 +92,10 @@ public final class QuorumSigner {
     }
 
     /**
-     * A checkpoint of a majority with at least some blocks. Callers that wait share one round of signatures.
+     * Returns a checkpoint that covers at least {@code blocks} blocks and is signed by at least a majority. Concurrent
+     * callers share one signing round.
      *
-     * @param required how many signatures the caller needs. It gets fewer if only a majority can sign
+     * @param required how many signatures the caller needs. The result has fewer if only a majority can sign
      */
     public Checkpoint covering(BlockDb db, long blocks, int required) throws IOException {
         int members = group.peers().size();
@@ -130,38 +138,50 @@ public final class QuorumSigner {
         if (chosen.size() < signatures - 1 || ranking.term() != group.term()) {
             return collect(db.cosign(db.checkpoint()), signatures);
         }
-        // The others sign first. Waiting for them under this member's signing lock would block their own rounds.
+        // Collect the other signatures first. Waiting for them while holding this member's signing lock would block
+        // their own rounds.
         RootReport tree = roots.ownRoot();
-        List<Checkpoint> others = ask(chosen, tree, db.engine());
+        List<Checkpoint> others = requestSignatures(chosen, tree, db.engine());
         Checkpoint own = db.engine().cosign(tree.blocks(), tree.root());
         Checkpoint all = others.stream().reduce(own, Checkpoint::withSignaturesOf);
         return count(all) == signatures ? all : collect(own, signatures);
     }
 
-    /** Members that share a key make the same signature, which a checkpoint has only once. */
+    /**
+     * Returns the number of distinct signatures on a checkpoint. Members that share a key produce the same signature,
+     * which counts once.
+     */
     private static int count(Checkpoint signed) {
         return signed.signedNote().signatures().size();
     }
 
-    /** The checkpoints of those members that sign a tree soon. Each also counts as that member's report of the root. */
-    private List<Checkpoint> ask(List<RaftPeer> members, RootReport tree, Engine engine) throws IOException {
-        List<CompletableFuture<Checkpoint>> asked = new ArrayList<>();
+    /**
+     * Asks members to sign a tree, and returns the checkpoints that arrive within {@link #SLOW_MILLIS}. Each is also
+     * recorded as that member's report of the Merkle root.
+     */
+    private List<Checkpoint> requestSignatures(List<RaftPeer> members, RootReport tree, Engine engine)
+            throws IOException {
+        List<CompletableFuture<Checkpoint>> requests = new ArrayList<>();
         for (RaftPeer member : members) {
             roots.announceCommit(member);
-            asked.add(MemberService.sign(channels.to(member), tree, SLOW_MILLIS).thenApply(signed -> {
-                roots.record(new RootReport(member.getId().toString(), signed.treeSize(), signed.root()));
-                return signed;
-            }));
+            requests.add(MemberService.sign(channels.to(member), tree, SLOW_MILLIS)
+                    .thenApply(signed -> {
+                        roots.record(new RootReport(member.getId().toString(), signed.treeSize(), signed.root()));
+                        return signed;
+                    }));
         }
-        engine.sync(); // This member's own signature needs it next.
-        QuorumReplies.all(asked).join();
-        return asked.stream()
+        engine.sync(); // Sync while waiting, because this member's own signature requires it.
+        QuorumReplies.all(requests).join();
+        return requests.stream()
                 .filter(QuorumReplies::arrived)
                 .map(CompletableFuture::join)
                 .toList();
     }
 
-    /** As {@link #collect}, for the signatures of all. Callers with the same checkpoint share one round. */
+    /**
+     * Collects the signatures of all responsive members on a checkpoint of this member. Concurrent callers with the
+     * same checkpoint share one round.
+     */
     public Checkpoint collectAll(Checkpoint own) throws IOException {
         CompletableFuture<Checkpoint> mine = new CompletableFuture<>();
         CompletableFuture<Checkpoint> running = collecting.putIfAbsent(own, mine);
@@ -181,12 +201,14 @@ public final class QuorumSigner {
     }
 
     /**
-     * Asks all others to add their signatures to a checkpoint of this member.
+     * Asks all other members to add their signatures to a checkpoint of this member.
      *
-     * @param signatures how many are enough; at least a majority
-     * @return a count has fewer signatures if a majority needs members that are too old to count
-     * @throws CannotSignException if fewer members than a majority have signed it
-     * @throws CheckpointPendingException instead of that for a count, because the others may still be counting
+     * @param signatures how many signatures suffice; at least a majority
+     * @return the checkpoint with the collected signatures. One with an entry count may have fewer than a majority, if
+     *     a majority would need members whose release cannot sign counts
+     * @throws CannotSignException if fewer than a majority of the members have signed
+     * @throws CheckpointPendingException instead, for a checkpoint with an entry count, because the others may still be
+     *     counting
      */
     public Checkpoint collect(Checkpoint own, int signatures) throws IOException {
         Checkpoint known = complete.get(own);
@@ -196,30 +218,30 @@ public final class QuorumSigner {
         byte[] note = own.note().getBytes(UTF_8);
         boolean isCount = EntryCount.in(own) != null;
         AtomicInteger tooOld = new AtomicInteger();
-        List<CompletableFuture<Checkpoint>> asked = new ArrayList<>();
+        List<CompletableFuture<Checkpoint>> requests = new ArrayList<>();
         List<CompletableFuture<Checkpoint>> expected = new ArrayList<>();
         Ranking ranking = new Ranking(group.term(), new ConcurrentLinkedQueue<>());
         for (RaftPeer member : group.others()) {
             roots.announceCommit(member);
-            CompletableFuture<Checkpoint> answer = MemberService.cosign(channels.to(member), note, SIGN_MILLIS)
+            CompletableFuture<Checkpoint> response = MemberService.cosign(channels.to(member), note, SIGN_MILLIS)
                     .thenApply(signed -> {
                         if (isCount && EntryCount.in(signed) == null) {
-                            tooOld.incrementAndGet(); // Release 0.3.0 signs the tree without the count.
+                            tooOld.incrementAndGet(); // Release 0.3.0 signs the tree but omits the entry count.
                         }
                         Checkpoint unused =
-                                own.withSignaturesOf(signed); // Fails if the member has signed something else.
+                                own.withSignaturesOf(signed); // Throws if the member signed a different checkpoint.
                         ranking.members().add(member);
                         return signed;
                     });
-            asked.add(answer);
+            requests.add(response);
             if (!peerDirectory.wasUnreachable(member)) {
-                expected.add(answer);
+                expected.add(response);
             }
         }
-        int members = asked.size() + 1;
+        int members = requests.size() + 1;
         Set<String> notes = ConcurrentHashMap.newKeySet();
         notes.add(own.note());
-        QuorumReplies.await(asked, signed -> notes.add(signed.note()), members / 2);
+        QuorumReplies.await(requests, signed -> notes.add(signed.note()), members / 2);
         quickest = ranking;
         if (signatures > members / 2 + 1) {
             QuorumReplies.all(expected)
@@ -227,13 +249,13 @@ public final class QuorumSigner {
                     .join();
         }
 
-        List<Checkpoint> signed = asked.stream()
+        List<Checkpoint> signed = requests.stream()
                 .filter(QuorumReplies::arrived)
                 .map(CompletableFuture::join)
                 .toList();
         Checkpoint all = signed.stream().reduce(own, Checkpoint::withSignaturesOf);
         if (signed.size() < members / 2) {
-            // Asking again helps only if a member that can be reached has neither signed nor is too old.
+            // A retry is pointless if every reachable member has either signed or is too old to sign counts.
             if (tooOld.get() > 0 && signed.size() + tooOld.get() >= expected.size()) {
                 return all;
             }
@@ -241,7 +263,7 @@ public final class QuorumSigner {
                     + " members have signed, which is no majority: "
                     + String.join(
                             "; ",
-                            asked.stream()
+                            requests.stream()
                                     .map(QuorumReplies::failure)
                                     .filter(why -> !why.isEmpty())
                                     .toList());
@@ -252,7 +274,7 @@ public final class QuorumSigner {
                     + (count(all) == 1 ? "key" : "keys") + ", which is no majority of " + members
                     + ": some share a key. 'blockdb-cli cluster health' names them, and says what to do");
         }
-        if (signed.size() == asked.size()) {
+        if (signed.size() == requests.size()) {
             if (complete.size() >= COMPLETE_MAX) {
                 complete.clear();
             }

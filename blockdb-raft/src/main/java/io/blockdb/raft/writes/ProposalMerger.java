@@ -21,10 +21,11 @@ import org.jspecify.annotations.Nullable;
  * Merges the proposals of several members into one Raft log entry, on the leader. A Raft round costs as much CPU time
  * as many writes.
  *
- * <p>A proposal waits while a round is in flight. It then waits for the next proposals of that round's <i>busy</i>
- * members, for at most the round's duration or {@link GroupLinger#NANOS_MAX}, whichever is shorter. Otherwise the
- * members would alternate, and never all share a round. A member is busy if its proposal has several batches and
- * arrived within that time after its previous round. A member never waits if no other member writes.
+ * <p>A proposal that fills less than a block waits while a round is in flight. It then waits for the next proposals of
+ * that round's <i>busy</i> members, for at most the round's duration or {@link GroupLinger#NANOS_MAX}, whichever is
+ * shorter. Otherwise the members would alternate, and never all share a round. A member is busy if its proposal has
+ * several batches and arrived within that time after its previous round. A member never waits if no other member
+ * writes.
  *
  * <p>These delays affect only performance. Each proposal is submitted to the log once, and its proposer gets the result
  * of that submission.

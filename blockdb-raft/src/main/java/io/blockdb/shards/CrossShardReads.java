@@ -184,6 +184,7 @@ public final class CrossShardReads {
      * no remaining block depends on an entry outside the snapshot.
      */
     static Cut largestClosedCut(List<ShardReader.Head> ends, ShardLayout layout) {
+        assert ends.size() == layout.count() : "a dependency can be on any shard, so each needs a head";
         List<ShardReader.Head> heads = new ArrayList<>(ends);
         for (boolean dropped = true; dropped; ) {
             dropped = false;

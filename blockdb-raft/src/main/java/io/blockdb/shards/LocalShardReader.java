@@ -123,6 +123,7 @@ record LocalShardReader(LocalParticipant replica) implements ShardReader {
         Set<TableName> lateTables = new HashSet<>();
         for (OpenPart part : lateParts(read, base, cut)) {
             Revision done = Objects.requireNonNull(database().shard().outcome(part.transaction()));
+            assert done.sequence() >= base.sequence() : "a late part is resolved after the snapshot";
             Snapshot after = database().snapshotAtSequence(done.sequence());
             part.keys().written(table).forEach(key -> late.put(key, after));
             lateTables.addAll(part.keys().writtenTables());

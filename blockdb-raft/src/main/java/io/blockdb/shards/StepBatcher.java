@@ -112,6 +112,7 @@ final class StepBatcher {
      * {@link #submit} starts a new sender.
      */
     private synchronized List<PendingStep> take() {
+        assert sending : "only the single sender takes steps from the queue";
         List<PendingStep> steps = List.copyOf(queue);
         queue.clear();
         queueBytes = 0;

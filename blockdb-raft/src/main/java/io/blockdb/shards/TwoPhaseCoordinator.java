@@ -256,6 +256,7 @@ final class TwoPhaseCoordinator {
     private CompletableFuture<Commit> decide(
             PartitionedBatch partitioned, Operation.Decide step, long age, boolean batched) {
         int home = partitioned.home();
+        assert step.parts().size() == partitioned.parts().size() : "every participant prepares before the commit";
         ShardReadWriteSet readWriteSet = partitioned.readWriteSet(home);
         CompletableFuture<Commit> response = submit(home, readWriteSet.endingWith(step), batched)
                 .thenCompose(reply -> reply instanceof StepReply.Decided decided
@@ -294,6 +295,8 @@ final class TwoPhaseCoordinator {
         List<CompletableFuture<CommitRecord.Part>> responses = new ArrayList<>();
         for (int shard : partitioned.parts()) {
             ShardReadWriteSet readWriteSet = partitioned.readWriteSet(shard);
+            assert shard != partitioned.home() : "the home commits without preparing";
+            assert readWriteSet.requestId() == null : "only the home records the request id";
             responses.add(submit(shard, readWriteSet.endingWith(step), batched)
                     .thenCompose(reply -> reply instanceof StepReply.Prepared prepared
                             ? CompletableFuture.completedFuture(prepared.part())
@@ -324,6 +327,7 @@ final class TwoPhaseCoordinator {
                 failures.put(shards.get(i), e);
             }
         }
+        assert !failures.isEmpty() : "prepared parts are aborted here only because another prepare has failed";
         release(id, List.copyOf(parts.keySet()));
         return failure(partitioned, failures);
     }

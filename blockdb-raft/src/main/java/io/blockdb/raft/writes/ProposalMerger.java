@@ -196,11 +196,17 @@ public final class ProposalMerger {
                     break;
                 }
             }
+            assert to > from : "a proposal that may be merged fits into a block by itself";
             append(due.subList(from, to));
         }
     }
 
     private void append(List<Submission> sources) {
+        assert sources.stream()
+                                .mapToInt(each -> ProposalHeader.share(each.proposal))
+                                .sum()
+                        <= Replication.WHOLE_BLOCK
+                : "a merged entry fits into one block";
         ProposalHeader first = sources.get(0).header;
         List<String> followers = new ArrayList<>();
         List<byte[]> proposals = new ArrayList<>();

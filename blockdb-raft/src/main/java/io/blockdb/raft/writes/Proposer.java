@@ -191,6 +191,7 @@ public final class Proposer implements Replication {
             return CompletableFuture.failedFuture(e);
         }
         inFlightPermit.acquireUninterruptibly();
+        assert inFlightPermit.availablePermits() == 0 : "only one group is in flight";
         hadSeveralBatches = batches.size() > 1;
         Runnable endTurn = turn;
         int operations =
@@ -267,6 +268,7 @@ public final class Proposer implements Replication {
             return;
         }
         leaderSeenAt = System.nanoTime();
+        assert !pending.containsValue(proposal) : "a proposal is resubmitted only after its old number is given up";
         long number = numbers.incrementAndGet();
         proposal.term = term;
         pending.put(number, proposal);

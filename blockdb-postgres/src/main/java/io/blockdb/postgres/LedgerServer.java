@@ -17,50 +17,57 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What this module needs of a BlockDB server. A call that the user may not make fails with the code {@code FORBIDDEN}.
+ * The BlockDB server, as the connector and the mirror access it. A call that the principal is not permitted to make
+ * fails with the code {@code FORBIDDEN}.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public interface LedgerServer {
-    /** The entries and tables. */
+    /** Returns the store through which the server's entries and tables are read and written. */
     Store store();
 
-    /** The database as it is now. */
+    /** Returns a snapshot of the database's current state. */
     default StoreSnapshot now() throws IOException {
         return Task.await(store().read(ReadPoint.NOW));
     }
 
-    /** Makes a call that a store does not offer, such as a chain of batches. */
+    /** Executes an API call that {@link Store} does not offer, such as writing several batches in one request. */
     <T> T execute(ApiCall<T> call) throws IOException;
 
     /**
-     * Opens the live feed.
+     * Opens the server's change stream.
      *
-     * @param request makes the request that continues after an event; it gets null for the first connection
-     * @param pause waits for a number of nanoseconds
+     * @param request builds the request that resumes after the given event id, which is null until the first event
+     * @param pause sleeps for the given number of nanoseconds
      */
     Watch watch(Function<@Nullable String, ApiRequest> request, LongConsumer pause);
 
-    /** The ledgers in the order of their shards; empty without shards. */
+    /** Returns the ledger id of each shard, in shard order, or an empty list if the database is not sharded. */
     List<LedgerId> shards() throws IOException;
 
-    /** Names the server in messages. */
+    /** Returns the server's address, for use in messages. */
     String hostAndPort();
 
-    /** The entries as they are written. After a lost connection, they continue without a gap or a duplicate. */
+    /**
+     * An open change stream, which delivers entries as they are written. After a lost connection it reconnects, and
+     * neither skips nor repeats an entry.
+     */
     interface Watch extends Closeable {
         /**
-         * The next entry, or null if none arrives for a moment.
+         * Returns the next entry, or null if none arrives within a short wait.
          *
-         * @param lost gets a message each time the connection was lost
+         * @param lost receives a message each time the connection is lost
          */
         EntryCalls.@Nullable WatchedEntry poll(Consumer<String> lost) throws IOException;
 
-        /** The id of the last event; null before the first. */
+        /**
+         * Returns the id of the last event received, from which the stream can be resumed, or null before the first
+         * event.
+         */
         @Nullable
         String lastEventId();
 
-        /** Whether it has a connection that is not known to be broken. */
+        /** Returns whether the stream has a connection to the server that is not known to be broken. */
         boolean isConnected();
 
         @Override

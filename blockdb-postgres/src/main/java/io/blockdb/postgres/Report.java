@@ -3,15 +3,15 @@ package io.blockdb.postgres;
 import java.util.List;
 
 /**
- * The result of a check, for the caller to print. Its texts quote names and keys as they are, with any control
- * characters.
+ * The result of a consistency or status check, for the caller to print. Its strings contain names and keys verbatim, so
+ * they may contain control characters.
  */
 public interface Report {
     boolean passed();
 
-    /** The verdict, in one line. */
+    /** Returns the overall result in one line. */
     String summary();
 
-    /** The findings, and what was not checked. */
+    /** Returns one line for each finding, and for each thing that was not checked. */
     List<String> details();
 }

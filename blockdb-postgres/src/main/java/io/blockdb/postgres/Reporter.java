@@ -2,25 +2,28 @@ package io.blockdb.postgres;
 
 import java.io.IOException;
 
-/** How long work reaches its user, and how the user ends it. */
+/**
+ * The user interface of a long-running command: it shows messages and a status line, and lets the user cancel the
+ * command.
+ */
 public interface Reporter {
     void note(String message);
 
     void warning(String message);
 
-    /** Whether it is time for a new status line. */
+    /** Returns whether it is time to update the status line. */
     boolean isStatusDue();
 
     void showStatus(String detail);
 
     void showStatus(long done, long total, String detail);
 
-    /** The text of a failure, with the advice that fits the caller's options. */
+    /** Returns the error message for a failure, with advice that fits the command's options. */
     String describe(IOException failure);
 
     /** Throws an unchecked exception if the user has cancelled the work. */
     void checkCancelled();
 
-    /** Waits, and throws like {@link #checkCancelled}. */
+    /** Sleeps for the given time. Throws like {@link #checkCancelled} if the user cancels the command. */
     void pause(long nanos);
 }

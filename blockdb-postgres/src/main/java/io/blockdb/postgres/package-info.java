@@ -1,10 +1,15 @@
 /**
- * Connects BlockDB and PostgreSQL. The package {@code follow} records the changes of PostgreSQL in the ledger, and
- * {@code mirror} copies the ledger to PostgreSQL. The caller supplies a {@code LedgerServer} and a {@code Reporter},
- * and prints each {@code Report}. The module is a part of the command line, and no API.
+ * Integrates BlockDB with PostgreSQL, in both directions. The change data capture connector (package {@code follow})
+ * records PostgreSQL's changes in the ledger through logical replication. The mirror (package {@code mirror})
+ * replicates ledger tables to PostgreSQL, where they can be queried with SQL. The comment of {@code follow} describes
+ * the connector's design, and defines the terms that the other packages use.
  *
- * <p>Most of its tests drive the command line against a real PostgreSQL, so they are in the module system-tests, in the
- * package io.blockdb.system.postgres.
+ * <p>The module accesses BlockDB only through a {@code LedgerServer}, and reports to the user only through a
+ * {@code Reporter}. The caller supplies both, and prints each {@code Report}. The module belongs to the command line,
+ * and is not a public API.
+ *
+ * <p>Most of its tests run the command line against a real PostgreSQL server, so they are in the module system-tests,
+ * in the package io.blockdb.system.postgres.
  */
 @NullMarked
 package io.blockdb.postgres;

@@ -9,29 +9,32 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whom one message of the application or the trigger names.
+ * The user attribution in one logical decoding message, emitted by the application or by the author trigger.
  *
- * @param user null if it has no such field, and empty if the field is null or empty. It is the real name, and no
- *     substitute
- * @param reference empty if it has none
- * @param kind what the user is
- * @param login the database login; empty unless the trigger has sent the message
- * @param table the id of the table whose trigger has sent it, or 0
- * @param root the id of the top of that table's partitions, or 0
+ * @param user the user's name as given, without substitution of invalid characters. Null if the message has no
+ *     {@code user} field, and empty if that field is null or empty
+ * @param reference the message's {@code reference} field, or empty
+ * @param kind whether {@code user} is an application user, a database login, or unreadable
+ * @param login the database login; empty unless the trigger emitted the message
+ * @param table the OID of the table whose trigger emitted the message, or 0
+ * @param root the OID of that table's partition root, or 0
  */
 public record Claim(@Nullable String user, String reference, Kind kind, String login, long table, long root) {
 
-    /** Users of different kinds are different users, even with one name. */
+    /** The kind of user that a message names. Users of different kinds are distinct even if their names are equal. */
     public enum Kind {
         /** A user of the application. */
         USER,
-        /** The database login, because the application has set no user. */
+        /** The database login, which stands in for the user when the application has not set {@code blockdb.user}. */
         LOGIN,
-        /** A user whose name cannot be read. No user of another message may get that user's changes. */
+        /**
+         * A user whose name cannot be parsed. It counts as a separate user, so that its changes are never attributed to
+         * the user of another message.
+         */
         UNREADABLE
     }
 
-    /** How a record lists a user whose name cannot be read. */
+    /** The name under which a transaction record lists a user whose name cannot be parsed. */
     private static final String UNREADABLE = "#unreadable";
 
     private static final Pattern OF_TRIGGER =
@@ -41,7 +44,10 @@ public record Claim(@Nullable String user, String reference, Kind kind, String l
             .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
             .build();
 
-    /** Of an object that is malformed or was cut, the fields before the damage count. */
+    /**
+     * Parses an application's message, which should be a JSON object. If the object is malformed or truncated, the
+     * fields before the error are still used.
+     */
     public static Claim ofApplication(String message) {
         Kind kind = Kind.USER;
         String user = null;
@@ -54,11 +60,12 @@ public record Claim(@Nullable String user, String reference, Kind kind, String l
                     JsonToken value = parser.nextToken();
                     boolean scalar = value == JsonToken.VALUE_STRING || value.isNumeric();
                     String text = scalar ? parser.getText() : "";
-                    // Only the next token shows that a value is whole: "O"Brien" does not name O.
+                    // A value is known to be complete only once the next token parses: "O"Brien" must not name the user
+                    // O.
                     next = parser.skipChildren().nextToken();
                     if (field.equals("user")) {
                         user = text;
-                        // U+FFFD stands for bytes that are no UTF-8, so two names could become one.
+                        // U+FFFD replaces invalid UTF-8, so two different names could decode to the same string.
                         boolean readable = scalar && text.indexOf(0xFFFD) < 0;
                         kind = readable || value == JsonToken.VALUE_NULL ? Kind.USER : Kind.UNREADABLE;
 
@@ -74,8 +81,8 @@ public record Claim(@Nullable String user, String reference, Kind kind, String l
     }
 
     /**
-     * The message is {@code TABLE,ROOT LOGIN USER}, with the login as an identifier of SQL. Only a false one has
-     * another form.
+     * Parses a message of the author trigger: {@code TABLE,ROOT LOGIN USER}, with two OIDs and the login as an SQL
+     * identifier. A message of any other form is forged, and yields an unreadable user.
      */
     public static Claim ofTrigger(String message) {
         Matcher parts = OF_TRIGGER.matcher(message);
@@ -99,7 +106,10 @@ public record Claim(@Nullable String user, String reference, Kind kind, String l
         return !login.isEmpty();
     }
 
-    /** The user, apart from the rest of the message. */
+    /**
+     * Returns the name and kind that identify the claimed user, or {@code Identity.UNKNOWN} if the message names
+     * nobody.
+     */
     Identity identity() {
         return user == null || user.isEmpty() ? Identity.UNKNOWN : new Identity(user, kind);
     }

@@ -17,16 +17,22 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The messages of the part that is being built, and in a transaction of several or unknown users the rows of each.
+ * Collects the attribution fields of one transaction record: the logical decoding messages and logins of the
+ * transaction part that is being built. If the transaction has several users or an unknown one, it also lists each
+ * user's rows.
  *
- * <p>A change belongs to the user who was named last before it. If the application seems to name its users late, the
- * change is listed under the next one too, because the log does not say which of them is meant.
+ * <p>A change is listed under the user who was most recently named before it. If the application seems to name each
+ * user after that user's changes, the change is also listed under the next user, because the WAL does not show which of
+ * the two is meant.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class PartClaims {
 
-    /** A record may have only half the bytes of a batch. This factor keeps it below that. */
+    /**
+     * How much each byte of a name or message counts towards the part's size limit. A record may have only half the
+     * bytes of a batch, and this factor keeps the transaction record below that.
+     */
     private static final int WEIGHT_OF_BYTE = 3;
 
     private static final int WEIGHT_OF_OBJECTS = 64;
@@ -45,13 +51,21 @@ public final class PartClaims {
 
     private record Row(TableName table, String key) {}
 
-    /** @param expectsTrigger whether each change should have a user, so that the record must list those without one */
+    /**
+     * Creates the collector for one transaction.
+     *
+     * @param expectsTrigger whether the author trigger is in use. Every change should then have a user, so the
+     *     transaction record lists the changes without one
+     */
     public PartClaims(TransactionAuthor author, boolean expectsTrigger) {
         this.author = author;
         this.expectsTrigger = expectsTrigger;
     }
 
-    /** Lets the trigger's login, or the application's user, apply to the next changes. */
+    /**
+     * Applies a message to the following changes: a trigger message sets their login, and an application message their
+     * user.
+     */
     public void name(Claim claim) {
         if (claim.fromTrigger()) {
             login = claim.login();
@@ -63,7 +77,12 @@ public final class PartClaims {
         }
     }
 
-    /** @param ofTrigger the trigger's message for the next change; null if there is none */
+    /**
+     * Applies the trigger's attribution to the next change. It supplies the user if the application's messages give no
+     * author. Otherwise a conflicting {@code blockdb.user} is listed as overruled.
+     *
+     * @param ofTrigger the trigger message that covers the next change, or null if there is none
+     */
     public void nameUserOfChange(@Nullable Claim ofTrigger) {
         if (author.comesFromTrigger()) {
             user = ofTrigger == null ? Claim.Identity.UNKNOWN : ofTrigger.identity();
@@ -75,7 +94,7 @@ public final class PartClaims {
         }
     }
 
-    /** Leaves the logins so far out of this part. */
+    /** Omits the logins collected so far from this part's transaction record. */
     public void forgetLogins() {
         logins.forEach(each -> weight -= weightOf(each));
         logins.clear();
@@ -89,13 +108,20 @@ public final class PartClaims {
         weight += logins.add(login) ? weightOf(login) : 0;
     }
 
-    /** Keeps the JSON of a message. */
+    /**
+     * Adds an application message, as JSON, to the transaction record. The last one added becomes the field
+     * {@code context}.
+     */
     public void keep(String message) {
         context = message;
         weight += messages.add(message) ? weightOf(message) : 0;
     }
 
-    /** @param keyWeight at least twice the bytes of the key in JSON */
+    /**
+     * Lists a changed row under the current user, if the transaction record lists rows by user.
+     *
+     * @param keyWeight the key's share of the part's size limit: at least twice its length in bytes as JSON
+     */
     public void changed(TableName table, String key, int keyWeight) {
         if (listsUsers()) {
             Row row = new Row(table, key);
@@ -114,14 +140,14 @@ public final class PartClaims {
         return WEIGHT_OF_OBJECTS + WEIGHT_OF_BYTE * text.getBytes(UTF_8).length;
     }
 
-    /** What they take of the part. */
+    /** Returns how much the collected fields count towards the part's size limit, in estimated bytes. */
     public int weight() {
         return weight;
     }
 
     /**
-     * Ends the part, and returns the JSON of its record's fields. The last message, user and login still hold in the
-     * next one.
+     * Ends the transaction part, and returns the attribution fields of its transaction record, as JSON by field name.
+     * The last message, user and login carry over to the next part.
      */
     public Map<String, String> endPart() {
         awaitingName.forEach(row -> rowsOf(Claim.Identity.UNKNOWN).add(row));

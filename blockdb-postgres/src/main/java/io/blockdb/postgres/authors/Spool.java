@@ -26,10 +26,11 @@ import javax.crypto.spec.IvParameterSpec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A queue of any size. Its first and last block are in memory, and those between them in a temporary file. The items
- * have excluded columns and erased values, so the file is encrypted with a key that only this process has.
+ * An unbounded FIFO queue of serialised items that spills to disk. The first and last blocks are in memory, and those
+ * between them in a temporary file. Items can contain excluded columns and erased values, so the file is encrypted with
+ * keys that exist only in this process.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class Spool implements Closeable {
 
@@ -45,7 +46,10 @@ public final class Spool implements Closeable {
         void writeTo(DataOutput out) throws IOException;
     }
 
-    /** Whole items in the file. Each block has its own key, so all counters may begin at zero. */
+    /**
+     * The location and AES key of a block of whole items in the temporary file. Each block has its own key, so every
+     * CTR counter can safely start at zero.
+     */
     private record Block(long offset, int length, SecretKey key) {
         void crypt(int mode, byte[] bytes) throws GeneralSecurityException {
             Cipher cipher = Cipher.getInstance("AES/CTR/NoPadding");
@@ -69,7 +73,7 @@ public final class Spool implements Closeable {
         item.writeTo(new DataOutputStream(tail));
     }
 
-    /** The caller must read exactly one item from it. */
+    /** Returns an input positioned at the oldest item. The caller must read exactly that one item. */
     public DataInput next() throws IOException {
         if (head.available() == 0) {
             head = new ByteArrayInputStream(blocks.isEmpty() ? takeTail() : load(blocks.remove()));

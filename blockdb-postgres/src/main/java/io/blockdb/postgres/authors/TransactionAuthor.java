@@ -7,35 +7,40 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The author that all messages of a transaction give together. Its memory does not grow with their number.
+ * Derives the author of a source transaction from all its logical decoding messages, in bounded memory.
  *
- * <p>The users of the application's own messages win. Those of the trigger count only if the application names nobody,
- * and only if they have changed a row. A change for which the trigger has named nobody counts as that of a further
- * user.
+ * <p>Users named by the application's own messages take precedence. Users named by the author trigger count only if the
+ * application names nobody, and only if they changed a row. A change that no trigger message covers counts as the
+ * change of an additional user.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class TransactionAuthor {
 
-    /** Searches warn of this end user: {@code JointAuthors} knows the text. */
+    /**
+     * The end user of a transaction that has more than one user. {@code JointAuthors} matches this string to warn in
+     * searches by author.
+     */
     private static final String SEVERAL_USERS = "several users";
 
-    /** The end user of the entries that no transaction has made. */
+    /** The end user of entries that the connector writes by itself, rather than for a source transaction. */
     private static final String FOLLOWER = "the follower";
 
-    /** Joins references. {@code JointAuthors} knows this text too. */
+    /** The separator between an author's references. {@code JointAuthors} also matches this string. */
     private static final String ALSO = " | also ";
 
-    /** The first reference of an end user that is a database login. No application can give it. */
+    /**
+     * The first reference of an author whose end user is a database login. Applications cannot use it as a reference.
+     */
     private static final String LOGIN = "database login";
 
     /**
-     * The first reference if a message has won over another user of the setting. {@code JointAuthors} knows this text
-     * too.
+     * The first reference of an author if an application message overrode a different user in {@code blockdb.user}.
+     * {@code JointAuthors} also matches this string.
      */
     private static final String OVERRULES = "overrules another user";
 
-    /** More than an author has room for. */
+    /** The maximum number of references collected, which is more than fit into an author. */
     private static final int REFERENCES_MAX = 16;
 
     private final Pattern marks;
@@ -75,15 +80,24 @@ public final class TransactionAuthor {
         }
     }
 
-    /** @param marks finds a reference that could pass for a mark of the follower */
+    /**
+     * Creates the author of a transaction whose messages have yet to be added.
+     *
+     * @param marks matches references that could be mistaken for the connector's attribution marks. These are left out
+     *     of the author
+     */
     public TransactionAuthor(Pattern marks) {
         this.marks = marks;
     }
 
-    /** Takes the next message. An empty user shows where the application puts its names, but is not another user. */
+    /**
+     * Adds the transaction's next message. A message with an empty user does not count as another user, but still shows
+     * whether the application names users before or after their changes.
+     */
     public void add(Claim claim) {
         if (claim.fromTrigger()) {
-            // A second login may be that of a false message, which must not get the changes.
+            // A second login may come from a forged message. Treat it as several users, so that it does not become the
+            // author.
             ofTrigger.several |= !login.isEmpty() && !login.equals(claim.login());
             login = claim.login();
         } else if (claim.user() != null) {
@@ -103,14 +117,18 @@ public final class TransactionAuthor {
         }
     }
 
-    /** Takes note of a change between the messages. */
+    /** Notes that a row change comes next, to track whether users are named before or after their changes. */
     public void addChange() {
         changed = true;
         changedBeforeFirstName |= !named;
         changedAfterLastName = true;
     }
 
-    /** @param claim the trigger's message for a change of a followed table; null if there is none */
+    /**
+     * Counts the user to whom the trigger attributes one change of a captured table.
+     *
+     * @param claim the trigger message that covers the change, or null if there is none
+     */
     public void addUserOfChange(@Nullable Claim claim) {
         if (claim == null) {
             changedWithoutTrigger = true;
@@ -135,7 +153,10 @@ public final class TransactionAuthor {
         return !ofApplication.giveAuthor();
     }
 
-    /** Whether a message of the trigger has a value of the setting that is not the application's first user. */
+    /**
+     * Returns whether a trigger message reports a {@code blockdb.user} that differs from the first user named by the
+     * application's messages.
+     */
     boolean overrules(Claim claim) {
         return claim.kind() == Claim.Kind.USER && !claim.identity().equals(ofApplication.first);
     }
@@ -148,15 +169,20 @@ public final class TransactionAuthor {
         return users().several;
     }
 
-    /** Whether the application seems to name each user after that user's changes. */
+    /**
+     * Returns whether the application seems to name each user after that user's changes: the transaction begins with a
+     * change, and has none after its last name.
+     */
     boolean mayNameUsersLate() {
         return !comesFromTrigger() && changedBeforeFirstName && !changedAfterLastName;
     }
 
     /**
-     * What cannot be part of an author is only in the record. If not all fits, the mark stays and references go.
+     * Builds the author, with an attribution mark at the end of its reference. If the author would be too long,
+     * references are dropped, never the mark. Whatever is dropped remains in the transaction record. Returns
+     * {@link Author#NONE} if no user is known.
      *
-     * @param mark empty for none
+     * @param mark the mark's text, or empty for none
      */
     public Author withMark(String mark) {
         Users users = users();
@@ -183,15 +209,16 @@ public final class TransactionAuthor {
     }
 
     /**
-     * The author of rows that the follower has found, and not seen change. Every list and receipt shows the occasion.
+     * Returns the author of rows that the connector writes by itself, without having seen them change.
+     * {@code occasion}, such as "initial load", becomes the reference, so every listing and receipt shows it.
      */
     public static Author ofFollower(String occasion) {
         return Author.onBehalfOf(FOLLOWER, occasion);
     }
 
     /**
-     * No user can pass for the follower. No other name has this substitute, because a percent sign in a name is escaped
-     * too.
+     * Converts a user name to an end user, escaping the connector's own name so that no user can impersonate the
+     * connector. The escaped form cannot collide with another name, because percent signs in names are escaped too.
      */
     private static String endUserOf(String name) {
         return name.equals(FOLLOWER) ? name.replace(" ", "%20") : Author.endUserOf(name);

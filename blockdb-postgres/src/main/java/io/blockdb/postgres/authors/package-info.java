@@ -1,7 +1,10 @@
 /**
- * Decides whose a followed transaction is. Each message of the application or the trigger makes a {@code Claim}.
- * {@code TransactionAuthor} needs all of them before the first part is written, so the changes wait in a {@code Spool}.
- * {@code PartClaims} keeps the messages and each row's users for the record.
+ * Attributes captured transactions to users.
+ *
+ * <p>The application and the author trigger name users in logical decoding messages, each of which is parsed into a
+ * {@code Claim}. {@code TransactionAuthor} derives one author from all claims of a transaction. An author cannot be
+ * corrected later, so nothing is written until the whole transaction has been read, and a large one is buffered in a
+ * {@code Spool}. {@code PartClaims} collects the messages, and each row's users, for the transaction record.
  */
 @NullMarked
 package io.blockdb.postgres.authors;

@@ -9,48 +9,67 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which records of a table in doubt are known to equal their rows again. It lives only in memory. So after a restart,
- * and after each new cause of doubt, every record is <i>stale</i> again, which is never wrong.
+ * Tracks which records of a table <i>in doubt</i> (one that awaits comparison with PostgreSQL) are known to equal their
+ * rows again. This state is only in memory. After a restart, and after each new cause of doubt, every record is
+ * therefore <i>stale</i> again, which is always safe.
  *
- * <p>The <i>cut</i> is the place in the log from which on all changes were made after the doubt's cause. A record is
- * <i>fresh</i> once a change after the cut has written it, or a chunk has compared it. The log then keeps it right.
+ * <p>The <i>cut</i> is the table's cut-off LSN: all changes after it were made after the event that caused the doubt,
+ * such as a migration. A record becomes <i>fresh</i> once a change after the cut-off has written it, or the comparison
+ * has checked it against its row. From then on, the replication stream keeps it up to date.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class Freshness {
 
-    /** The transactions that may have written before the cause, and have not ended. Null until they were looked up. */
-    private @Nullable Set<String> writers;
+    /**
+     * The virtual transaction ids of the open transactions that may have written to the table before it became in
+     * doubt. Null until they are first looked up.
+     */
+    private @Nullable Set<String> openWriters;
 
-    /** Null before the cut. */
+    /**
+     * The keys whose records are known to equal their rows. Null until the stream has passed the table's cut-off LSN.
+     */
     private @Nullable KeySet fresh;
 
     private boolean incomplete;
     private long disturbances;
     private boolean erasuresCleared;
 
-    /** Whether the table has an erased record. Null until a change has needed the answer. */
-    private @Nullable Boolean erased;
+    /** Whether the table has an erased record. Null until first needed, because finding out scans the table. */
+    private @Nullable Boolean hasErasedRecord;
 
-    /** @param earlier the one that a new cause of doubt has ended, or null */
+    /**
+     * Starts with all records stale.
+     *
+     * @param earlier the table's previous instance, which a new cause of doubt has superseded, or null
+     */
     Freshness(@Nullable Freshness earlier) {
-        // A backlog can bring a new cause with each transaction. It must not read the whole table each time.
-        erased = earlier == null || earlier.isPastCut() ? null : earlier.erased;
+        // Reuse the result of the scan for erased records. In a backlog, every transaction can restart the doubt, and
+        // must not rescan the whole table.
+        hasErasedRecord = earlier == null || earlier.isPastCut() ? null : earlier.hasErasedRecord;
     }
 
-    /** Takes the transactions that are writing to the table now. Only those of the first call are waited for. */
+    /**
+     * Updates the transactions that the comparison waits for, given those that are writing to the table now.
+     * Transactions that first appear after the first call are ignored.
+     */
     public void sawWriters(Set<String> present) {
-        if (writers == null) {
-            writers = new HashSet<>(present);
+        if (openWriters == null) {
+            openWriters = new HashSet<>(present);
         }
-        writers.retainAll(present);
+        openWriters.retainAll(present);
     }
 
-    /** Whether the transactions that wrote before the cause have ended. If so, the next watermark is the cut. */
+    /**
+     * Returns whether all transactions that may have written to the table before it became in doubt have ended. If so,
+     * the next WAL marker becomes the table's cut-off LSN.
+     */
     public boolean haveWritersEnded() {
-        return writers != null && writers.isEmpty();
+        return openWriters != null && openWriters.isEmpty();
     }
 
+    /** Notes that the stream has passed the table's cut-off LSN, so that records can become fresh from now on. */
     public void passCut() {
         assert haveWritersEnded() && fresh == null;
         fresh = new KeySet();
@@ -64,44 +83,50 @@ public final class Freshness {
         return fresh != null && fresh.contains(key);
     }
 
-    /** Says that the record now equals the row, or that both are absent. Returns whether it was stale. */
+    /**
+     * Marks a key as fresh: its record now equals its row, or both are absent. Returns whether the key was stale.
+     * Before the cut-off LSN, the key stays stale.
+     */
     public boolean refresh(RowKey key) throws IOException {
         return fresh == null || fresh.add(key);
     }
 
     /**
-     * Says that a record got unknown values.
+     * Notes that a record was written with unknown values, which the table comparison must fill in.
      *
-     * @param isNew false if the row has kept its key, and its values were unknown before too
+     * @param isNew false if the row kept its key and its values were already unknown
      */
     void wroteIncomplete(boolean isNew) {
         incomplete |= isPastCut();
         disturbances += isNew ? 1 : 0;
     }
 
-    /** Whether some fresh records may have unknown values. */
+    /** Returns whether some fresh records may have unknown values. */
     public boolean hasIncomplete() {
         return incomplete;
     }
 
     /**
-     * Rises whenever unknown values come to a key that a comparison may have passed. A chunk from before that may have
-     * another row's values for the key.
+     * Returns a counter that increases whenever a key newly gets unknown values, possibly after the comparison has
+     * passed that key. A chunk read before an increase may hold another row's values for the key.
      */
     public long disturbances() {
         return disturbances;
     }
 
-    /** Says that the comparison has found no erased row under a new key. */
+    /** Notes that the table comparison has ruled out that an erased row exists under a new key. */
     public void clearErasures() {
         erasuresCleared = true;
     }
 
-    /** Whether a row that the ledger seems to lack may be an erased one, to which a migration gave a new key. */
+    /**
+     * Returns whether a row that has no record could be an erased row to which a migration gave a new key. The first
+     * call may scan the whole table.
+     */
     boolean mayHideErasedRow(RowStore store, TableName table) throws IOException {
-        if (!erasuresCleared && erased == null) {
-            erased = store.findErased(table) != null;
+        if (!erasuresCleared && hasErasedRecord == null) {
+            hasErasedRecord = store.findErased(table) != null;
         }
-        return !erasuresCleared && Boolean.TRUE.equals(erased);
+        return !erasuresCleared && Boolean.TRUE.equals(hasErasedRecord);
     }
 }

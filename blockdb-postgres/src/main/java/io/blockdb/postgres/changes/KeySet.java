@@ -16,17 +16,18 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A set of the keys of one table, which may be larger than the heap. It is a hash table of 128 bits of each key's
- * SHA-256. A large one is mapped from a temporary file that has no name, so a killed process leaves nothing behind.
+ * A set of one table's keys, which may be larger than the heap. It is a hash table with linear probing that stores 128
+ * bits of each key's SHA-256. A large set is memory-mapped from an unlinked temporary file, so a killed process leaves
+ * nothing behind.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class KeySet {
 
     private static final int SLOT_BYTES = 2 * Long.BYTES;
     private static final long SLOTS_IN_HEAP_MAX = 1 << 12;
 
-    /** One mapping holds less than 2 GB. */
+    /** The number of slots in one memory mapping, which must be smaller than 2 GB. */
     private static final long SLOTS_OF_SEGMENT = 1 << 26;
 
     private final MessageDigest sha256 = Sha256.create();
@@ -34,7 +35,7 @@ public final class KeySet {
     private long slots = 16;
     private long size;
 
-    /** Returns whether the key is new. */
+    /** Adds a key, and returns whether it was absent. */
     public boolean add(RowKey key) throws IOException {
         if (4 * size >= 3 * slots) {
             grow();
@@ -51,10 +52,10 @@ public final class KeySet {
     }
 
     /**
-     * Returns whether a hash was in the table. Its top bits choose the slot, so that growing writes the new file in
-     * order.
+     * Looks up a 128-bit hash, inserts it if requested, and returns whether it was already present. The top bits choose
+     * the slot, so that rehashing writes the new file sequentially.
      *
-     * @param low never 0, which stands for a free slot
+     * @param low the hash's low 64 bits; never 0, which denotes a free slot
      */
     private boolean find(long high, long low, boolean insert) {
         for (long slot = high >>> (Long.numberOfLeadingZeros(slots) + 1); ; slot = (slot + 1) & (slots - 1)) {
@@ -85,7 +86,10 @@ public final class KeySet {
         }
     }
 
-    /** The file's space is freed when the garbage collector finds its mappings unused. */
+    /**
+     * Maps a zero-filled temporary file for this many slots. Its disk space is freed when the mappings are
+     * garbage-collected.
+     */
     private static List<LongBuffer> map(long slots) throws IOException {
         long bytes = slots * SLOT_BYTES;
         try (FileChannel file = FileChannel.open(
@@ -93,7 +97,8 @@ public final class KeySet {
                 StandardOpenOption.READ,
                 StandardOpenOption.WRITE,
                 StandardOpenOption.DELETE_ON_CLOSE)) {
-            // A full disk must fail here. In a mapping with holes, it would crash a later write.
+            // Write zeros, so that a full disk fails here. With a sparse file, it would crash a later write to the
+            // mapping.
             ByteBuffer zeros = ByteBuffer.allocate(64 << 10);
             while (file.position() < bytes) {
                 file.write(zeros.clear());

@@ -34,14 +34,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Notices migrations before their effects are written. It reads the definitions, stores what has changed, and starts
- * doubts.
+ * Detects schema migrations before their effects are written to the ledger. It reads table definitions from
+ * PostgreSQL's catalog, stores those that changed, and puts a table <i>in doubt</i> (awaiting comparison) if its rows
+ * may have changed without appearing in the WAL.
  *
- * <p>The rule: a change is applied only after a reading of its table's definition that sees its transaction. That
- * reading also sees each migration before the change. The log alone is not enough, because it can deliver a commit that
- * queries do not see yet. A reading may also see later migrations, which only makes the doubt begin early.
+ * <p>A change is applied only after its table's definition has been read in a snapshot that includes the change's
+ * transaction. That snapshot also includes every migration before the change. Receiving the commit is not enough,
+ * because the WAL can deliver it before queries see it. The snapshot may include later migrations too, which only puts
+ * the table in doubt early.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class MigrationWatcher {
 
@@ -52,17 +54,23 @@ public final class MigrationWatcher {
     private final RowStore store;
     private final FollowProgress progress;
     private final boolean strict;
-    private final Map<TableName, Seen> seen = new HashMap<>();
+    private final Map<TableName, Seen> lastReads = new HashMap<>();
     private final Map<TableName, Freshness> doubts = new TreeMap<>();
     private final Map<Long, TableName> byOid = new HashMap<>();
     private final Set<String> gaps = new LinkedHashSet<>();
 
-    /** @param table null if it was dropped */
+    /**
+     * The last catalog read of a table, with the snapshot in which it ran.
+     *
+     * @param table null if the table was dropped
+     */
     private record Seen(@Nullable SourceTable table, SourceCatalog.Snapshot snapshot) {}
 
     /**
-     * @param strict whether a gap causes an exception. Otherwise it starts a doubt, and is listed in {@link #gaps} but
-     *     not recorded
+     * Creates a watcher that has read no definitions yet.
+     *
+     * @param strict whether a recording gap that needs {@code --repair} throws an exception. Otherwise each gap puts
+     *     its tables in doubt and is listed in {@link #gaps}, but gets no gap record
      */
     public MigrationWatcher(Source source, RowStore store, FollowProgress progress, boolean strict) {
         this.source = source;
@@ -71,17 +79,23 @@ public final class MigrationWatcher {
         this.strict = strict;
     }
 
-    /** The ledger's table that gets the changes of the PostgreSQL table with this id, or null. */
+    /**
+     * Returns the ledger table that receives the changes of the PostgreSQL table with this OID, or null if that table
+     * is not captured.
+     */
     public @Nullable TableName nameOf(long oid) {
         return byOid.get(oid);
     }
 
-    /** A followed table at its last reading; null if it was dropped. */
+    /** Returns a captured table as the last catalog read described it, or null if it was dropped. */
     public @Nullable SourceTable found(TableName name) {
-        return Objects.requireNonNull(seen.get(name)).table();
+        return Objects.requireNonNull(lastReads.get(name)).table();
     }
 
-    /** Null if the table is not in doubt. Each new cause of doubt gives a new object. */
+    /**
+     * Returns the set of records that are known to be up to date in a table in doubt, or null if the table is not in
+     * doubt. Each new cause of doubt replaces the object.
+     */
     public @Nullable Freshness freshness(TableName name) {
         return doubts.get(name);
     }
@@ -94,12 +108,12 @@ public final class MigrationWatcher {
         return List.copyOf(gaps);
     }
 
-    /** Reads all definitions. It also takes up the tables that were admitted since the last time. */
+    /** Reads the definitions of all captured tables, including tables that were added since the last call. */
     public void readAll() throws IOException, SQLException {
         FollowState state = store.state();
         List<TableName> followed = state.followed();
         byOid.clear();
-        // The log may still have changes of a table that 0.3.0 has replaced.
+        // Map former OIDs too: the WAL may still contain changes of a table that was replaced under release 0.3.0.
         followed.forEach(name -> state.table(name).oids().forEach(oid -> byOid.put(oid, name)));
         followed.forEach(name -> byOid.put(state.table(name).oid(), name));
         state.doubted().forEach(name -> doubts.putIfAbsent(name, new Freshness(null)));
@@ -111,7 +125,10 @@ public final class MigrationWatcher {
                 .forEach(progress::warnOnce);
     }
 
-    /** Migrations can cause this, and so could a restore under release 0.4.0. The state does not tell which it was. */
+    /**
+     * Warns if the captured columns no longer match the {@code --columns} list. Migrations can cause that, and so can a
+     * restore under release 0.4.0. The stored state does not show which it was.
+     */
     private void warnOfOutdatedList(TableName name) {
         TableState table = store.state().table(name);
         String difference = table.choice().differenceFromList(table.definition().numberedColumns());
@@ -123,16 +140,18 @@ public final class MigrationWatcher {
     }
 
     /**
-     * Returns when the table's definition is from after a transaction.
+     * Blocks until the table's definition has been read in a snapshot that includes the transaction {@code xid},
+     * retrying with exponential backoff.
      *
-     * @param upcoming other tables that will soon need a reading, and can share this one
+     * @param upcoming other tables whose definitions will soon be needed, and are read in the same query
      */
     void awaitVisible(TableName name, long xid, Supplier<Stream<TableName>> upcoming) throws IOException, SQLException {
         for (long millis = 0;
-                !Objects.requireNonNull(seen.get(name)).snapshot().sees(xid);
+                !Objects.requireNonNull(lastReads.get(name)).snapshot().sees(xid);
                 millis = Math.min(2 * millis + 1, 200)) {
             if (millis > 0) {
-                // The commit waits for a synchronous standby, or for the processor.
+                // The commit is in the WAL but not visible yet: its backend is waiting for a synchronous standby, or
+                // for the CPU.
                 progress.pause(millis);
             }
             read(Stream.concat(Stream.of(name), upcoming.get()).distinct().toList());
@@ -149,22 +168,22 @@ public final class MigrationWatcher {
                 && known.isContinuedBy(reading.publication())) {
             recordNewOwner(reading.publication());
         }
-        Map<TableName, String> broken = findGaps(store.state(), names, reading);
+        Map<TableName, String> gapsByTable = findGaps(store.state(), names, reading);
         if (strict && reading.publication().oid() != store.state().publication().oid()) {
             throw new Publication(source).dropped();
-        } else if (strict && !broken.isEmpty()) {
-            throw FollowException.needsRepair(broken.values().iterator().next());
+        } else if (strict && !gapsByTable.isEmpty()) {
+            throw FollowException.needsRepair(gapsByTable.values().iterator().next());
         } else if (strict && !reading.publication().equals(store.state().publication())) {
             store.store(store.state().with(reading.publication()));
         }
-        gaps.addAll(broken.values());
+        gaps.addAll(gapsByTable.values());
         for (TableName name : names) {
             SourceTable found = reading.tables().get(store.state().table(name).oid());
             compare(name, found);
-            if (broken.containsKey(name)) {
+            if (gapsByTable.containsKey(name)) {
                 doubt(name, Doubt.Cause.GAP);
             }
-            seen.put(name, new Seen(found, reading.snapshot()));
+            lastReads.put(name, new Seen(found, reading.snapshot()));
             if (found != null && found.problem() != null) {
                 progress.warn(found.problem().withStatements());
             }
@@ -172,8 +191,8 @@ public final class MigrationWatcher {
     }
 
     /**
-     * The publication's options may also have been changed and changed back.
-     * That puts all tables in doubt, and not only those of this reading.
+     * Records a gap for a change of the publication's owner, which could hide that its options were changed and
+     * reverted. That puts all captured tables in doubt, not only those being read.
      */
     private void recordNewOwner(Publication.Version publication) throws IOException {
         FollowState state = store.state();
@@ -189,7 +208,10 @@ public final class MigrationWatcher {
         progress.warn("recorded a gap: " + NEW_OWNER);
     }
 
-    /** For each table whose changes the log may lack, the reason. */
+    /**
+     * Returns the tables among {@code names} whose changes may be missing from the WAL because the publication changed,
+     * each with the reason.
+     */
     public static Map<TableName, String> findGaps(
             FollowState state, List<TableName> names, SourceCatalog.Reading reading) {
         Map<TableName, String> gaps = new TreeMap<>();
@@ -209,10 +231,10 @@ public final class MigrationWatcher {
 
     private void compare(TableName name, @Nullable SourceTable found) throws IOException {
         TableState known = store.state().table(name);
-        Seen last = seen.get(name);
+        Seen last = lastReads.get(name);
         if (found == null) {
             if (last == null || last.table() != null) {
-                // It may have been migrated first, and nobody can tell any more.
+                // The table was dropped. It may have been migrated first, which can no longer be determined.
                 doubt(name, Doubt.Cause.MIGRATION);
             }
             return;
@@ -250,10 +272,10 @@ public final class MigrationWatcher {
     }
 
     /**
-     * Leaves out the secrets that only the log has. A column may be added, and then dropped or renamed, between two
-     * readings.
+     * Excludes columns with secret-looking names that appear in the WAL but in no definition that was read. A column
+     * can be added, and then dropped or renamed, between two catalog reads.
      *
-     * @param columns those of the next rows
+     * @param columns the column names of the following rows, from pgoutput's Relation message
      */
     void leaveOutUnseenSecrets(TableName name, List<String> columns, List<String> key) throws IOException {
         TableState known = store.state().table(name);
@@ -280,7 +302,10 @@ public final class MigrationWatcher {
         }
     }
 
-    /** The comparison reads the present names, so it would record a secret that only its name in the log excludes. */
+    /**
+     * Excludes the current columns that may be a secret-looking column of the WAL under a new name. The table
+     * comparison sees only current names, and would otherwise record the secret.
+     */
     private void leaveOutRenamedSecrets(TableName name, List<String> logged, List<SourceColumn> beforeDoubt)
             throws IOException {
         TableState known = store.state().table(name);
@@ -311,7 +336,10 @@ public final class MigrationWatcher {
         }
     }
 
-    /** Starts or restarts a doubt for a cause that no definition shows. It is durable when this returns. */
+    /**
+     * Puts a table in doubt, or restarts its comparison, for a cause that is not a difference between definitions. The
+     * doubt is durable when this method returns.
+     */
     void doubt(TableName name, Doubt.Cause cause) throws IOException {
         doubts.put(name, new Freshness(doubts.get(name)));
         TableState known = store.state().table(name);
@@ -330,7 +358,10 @@ public final class MigrationWatcher {
         store.record(store.state().with(name, next), Part.SCHEMA, details);
     }
 
-    /** The fields by which the records at both ends of a doubt describe it. */
+    /**
+     * Returns the JSON fields {@code cause} and {@code since}, which describe a doubt in the transaction records that
+     * begin and end it.
+     */
     public static Map<String, String> describe(Doubt doubt) {
         String cause = JsonText.quote(doubt.cause().text);
         return doubt.since() == 0
@@ -338,23 +369,30 @@ public final class MigrationWatcher {
                 : Map.of("cause", cause, "since", JsonText.quote(TimeText.of(doubt.since())));
     }
 
-    /** The last time at which the table had its stored definition, as far as that is known. */
+    /**
+     * Returns the last source time at which the table is known to have had its stored definition, in microseconds since
+     * the epoch, or 0 if unknown.
+     */
     private long since(TableName name) {
-        Seen last = seen.get(name);
+        Seen last = lastReads.get(name);
         return last == null ? since(store.position()) : last.snapshot().micros();
     }
 
-    /** A follower that has stopped at a position had read all definitions shortly before. */
+    /**
+     * Returns a source time, in microseconds since the epoch, at which the definitions stored with a position were
+     * still current. A running connector rereads all definitions periodically, so that time is shortly before the
+     * position's latest commit.
+     */
     public static long since(Position position) {
         return Position.checkedBefore(position.latest());
     }
 
-    /** Says that the end of a table's doubt is durable. */
+    /** Discards the in-memory state of a table's doubt. The caller must already have stored the end of the doubt. */
     public void ended(TableName name) {
         assert store.state().table(name).doubt() == null;
         doubts.remove(name);
         if (store.state().table(name).status() != TableState.Status.FOLLOWED) {
-            seen.remove(name);
+            lastReads.remove(name);
             byOid.values().removeIf(name::equals);
         }
     }

@@ -13,7 +13,10 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What a run of changes leaves under each key, because a batch may name a key only once. */
+/**
+ * Collapses consecutive changes of one transaction into the final value of each key, because a batch may write each key
+ * only once.
+ */
 final class NetEffect {
 
     private final Map<RowKey, KeyEffect> keys = new LinkedHashMap<>();
@@ -21,22 +24,22 @@ final class NetEffect {
     private int weight;
 
     /**
-     * A row that these changes have written.
+     * A row version that the accumulated changes have written.
      *
-     * @param format that of the change which wrote it
-     * @param origin its key before these changes
-     * @param inserted whether they have also created it
+     * @param format the row format of the change that wrote this version
+     * @param origin the row's key before the accumulated changes
+     * @param inserted whether the accumulated changes also inserted the row
      */
     record Row(byte[] value, RowFormat format, RowKey origin, boolean inserted) {}
 
     private static final class KeyEffect {
-        /** Only a deferrable key has several rows for a while. */
+        /** The rows that currently have the key. Only a deferrable key can temporarily have more than one. */
         final List<Row> rows = new ArrayList<>(1);
 
-        /** Whether the row that the key had before these changes has gone. */
+        /** Whether the row that had the key before the accumulated changes has since been updated, moved or deleted. */
         boolean vacated;
 
-        /** The last row that was inserted and deleted again. */
+        /** The last row that was inserted under the key and deleted again, or null. */
         @Nullable
         Row shortLived;
     }
@@ -49,21 +52,27 @@ final class NetEffect {
         return keys.isEmpty() && notes.keys().isEmpty();
     }
 
-    /** Whether one more change fits into the part. It may touch two keys. */
-    boolean hasRoom(int more) {
-        return keys.size() + 2 <= Part.ROWS_MAX && hasWeightLeft(more);
+    /**
+     * Returns whether one more change, of {@code extraWeight} estimated bytes, fits into the transaction part. A change
+     * may touch two keys.
+     */
+    boolean hasRoom(int extraWeight) {
+        return keys.size() + 2 <= Part.ROWS_MAX && hasWeightLeft(extraWeight);
     }
 
-    boolean hasWeightLeft(int more) {
-        return weight + notes.weight() + more <= Part.WEIGHT_MAX;
+    boolean hasWeightLeft(int extraWeight) {
+        return weight + notes.weight() + extraWeight <= Part.WEIGHT_MAX;
     }
 
-    /** Whether a change has written or deleted a row under the key. */
+    /** Returns whether an accumulated change has written or deleted a row under the key. */
     boolean touches(RowKey key) {
         return keys.containsKey(key);
     }
 
-    /** The row that was written under a key, or null. With a value, only a row that has this value counts. */
+    /**
+     * Returns the row that the accumulated changes have left under a key, or null. If {@code value} is not null, only a
+     * row with that value matches.
+     */
     @Nullable
     Row find(RowKey key, byte @Nullable [] value) {
         KeyEffect effect = keys.get(key);
@@ -81,10 +90,11 @@ final class NetEffect {
     }
 
     /**
-     * Takes a row from its key.
+     * Removes a row from a key.
      *
-     * @param row as {@link #find} has returned it; null for the row in the ledger
-     * @param trace whether to keep a row that would otherwise never reach the ledger
+     * @param row a result of {@link #find}, or null for the row that had the key before the accumulated changes
+     * @param trace whether to keep a just-inserted row for {@link #traces}, because it would otherwise never reach the
+     *     ledger
      */
     void remove(RowKey key, @Nullable Row row, boolean trace) {
         KeyEffect effect = of(key);
@@ -101,7 +111,7 @@ final class NetEffect {
         weight -= forgotten == null ? 0 : forgotten.value().length;
     }
 
-    /** Deletes the rows that were written to a table, and returns their keys. */
+    /** Deletes all rows that the accumulated changes have written to a table, and returns their keys. */
     List<RowKey> truncate(TableName table) {
         List<RowKey> emptied = new ArrayList<>();
         keys.forEach((key, effect) -> {
@@ -123,7 +133,10 @@ final class NetEffect {
         });
     }
 
-    /** The rows that must be written before {@link #writes} deletes them. */
+    /**
+     * Returns inserts for the rows that the accumulated changes both inserted and deleted. They must be written before
+     * {@link #writes} deletes them, so that the history shows both operations.
+     */
     List<RowWrite> traces() {
         List<RowWrite> traces = new ArrayList<>();
         keys.forEach((key, effect) -> {
@@ -135,7 +148,11 @@ final class NetEffect {
         return traces;
     }
 
-    /** @param modes the tables whose writes all have one mode */
+    /**
+     * Returns a put or delete for each key whose final state must be written.
+     *
+     * @param modes for some tables, the write mode that all their writes must have
+     */
     List<RowWrite> writes(Map<TableName, RowWrite.Mode> modes) {
         List<RowWrite> writes = new ArrayList<>(keys.size());
         keys.forEach((key, effect) -> {

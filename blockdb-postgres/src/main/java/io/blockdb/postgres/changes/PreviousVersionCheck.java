@@ -18,30 +18,33 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether a record is the row that a change has replaced. Only then does the step from that record to the next
- * entry show what the change's user did. There are three answers:
- *
+ * Determines whether the ledger's record equals the <i>old row</i>, the row version that a change replaces. Only then
+ * does the difference between that record and the next entry show exactly what the change's user did. There are three
+ * outcomes:
  * <ul>
- *   <li>The record is that row. The change is written as it is.
- *   <li>The row is known, and is another. It is written first, without a user.
- *   <li>The row is unknown. The change is marked.
+ *   <li>The record equals the old row. The change is written as it is.
+ *   <li>The old row is known, and differs from the record. It is written first, with the connector as author.
+ *   <li>The old row is unknown. The change gets an attribution mark, such as "may include a migration".
  * </ul>
  */
 record PreviousVersionCheck(MigrationWatcher watcher, RowStore store, Supplier<Stream<RowKey>> upcoming) {
 
     /**
-     * What must happen before a change is written.
+     * What must be done before a change is written: correct the record, mark the change, both or neither.
      *
-     * @param correction the write that gives the key its row from before the change; null if none is needed or known
-     * @param mark null if the row before the change is known
+     * @param correction the write that sets the record to the row as it was before the change; null if none is needed
+     *     or that row is unknown
+     * @param mark the attribution mark for the change; null if the row before the change is known
      */
     record Verdict(@Nullable RowWrite correction, Doubt.@Nullable Mark mark) {
         static final Verdict SAME = new Verdict(null, null);
     }
 
     /**
-     * @param before the old row or key of an update or delete
-     * @param vacates whether the change takes the row from its key
+     * Checks the record under the old key of an update or delete.
+     *
+     * @param before the old row, or only its key columns, as the WAL has it
+     * @param vacates whether the change deletes the row or moves it to another key
      */
     Verdict ofOldRow(RelationDecoder.Target target, RowFormat format, RowKey key, List<Cell> before, boolean vacates)
             throws IOException {
@@ -58,7 +61,8 @@ record PreviousVersionCheck(MigrationWatcher watcher, RowStore store, Supplier<S
                         : corrected(key, old.json());
             }
         }
-        // Outside a doubt no record is incomplete, although a user's value may look so.
+        // Only a table in doubt can have records with unknown values. In other tables, a value that looks like that
+        // placeholder is user data.
         Freshness freshness = watcher.freshness(key.table());
         if (vacates && awaitsChunk(key)) {
             return ofUncopiedRow(format, key, before);
@@ -75,7 +79,7 @@ record PreviousVersionCheck(MigrationWatcher watcher, RowStore store, Supplier<S
         return completed == null ? unknown(key) : corrected(key, completed);
     }
 
-    /** Whether no chunk has brought the row of a key yet. */
+    /** Returns whether a key has no record because the table comparison has not copied its row yet. */
     boolean awaitsChunk(RowKey key) throws IOException {
         return watcher.freshness(key.table()) != null
                 && !store.get(key, upcoming).exists()
@@ -83,8 +87,8 @@ record PreviousVersionCheck(MigrationWatcher watcher, RowStore store, Supplier<S
     }
 
     /**
-     * Only a record can be deleted, and the history must show who did it. So the key is written first, with unknown
-     * values.
+     * Handles the deletion of a row that has no record yet. The ledger can delete only existing records, and the
+     * history must show who deleted the row. So the key is first written with unknown values, and the delete is marked.
      */
     Verdict ofUncopiedRow(RowFormat format, RowKey key, List<Cell> before) throws IOException {
         return new Verdict(
@@ -92,7 +96,10 @@ record PreviousVersionCheck(MigrationWatcher watcher, RowStore store, Supplier<S
                 unknown(key).mark());
     }
 
-    /** Judges the key that an insert or a move gives a row. No row had it, unless the key is deferrable. */
+    /**
+     * Checks the record under the key that an insert or a key update gives a row. Unless the key is deferrable, no row
+     * had it before, so a stale record there is deleted first.
+     */
     Verdict ofNewKey(RelationDecoder.Target target, RowKey key) throws IOException {
         if (isFresh(key)) {
             return Verdict.SAME;
@@ -105,12 +112,14 @@ record PreviousVersionCheck(MigrationWatcher watcher, RowStore store, Supplier<S
     }
 
     /**
-     * The first use of an event's key that has no record. Uses have no holes, so a bisection finds it.
+     * Returns the first of an outbox key's variants ({@code 17}, {@code 17%%2}, ...) that has no record. Variants are
+     * used without gaps, so an exponential and then a binary search finds it.
      *
-     * @param pending the keys that are about to be written
+     * @param pending tests whether a key is about to be written
      */
     RowKey freeEventKey(RowKey key, Predicate<RowKey> pending) throws IOException {
-        // A failed write would begin a comparison again, so a table in doubt takes no such risk.
+        // Skip the lookup optimistically, except for a table in doubt, where a failed write would restart the
+        // comparison.
         if (store.assumesNewEventKeys() && watcher.freshness(key.table()) == null && !pending.test(key)) {
             return key;
         }
@@ -132,7 +141,7 @@ record PreviousVersionCheck(MigrationWatcher watcher, RowStore store, Supplier<S
     }
 
     private boolean isTaken(RowKey key, long use, Predicate<RowKey> pending) throws IOException {
-        // A sequence that was set back repeats the next keys too.
+        // Prefetch the following keys: a PostgreSQL sequence that was reset repeats those too.
         Supplier<Stream<RowKey>> next = () -> upcoming.get()
                 .filter(other -> other.table().equals(key.table()))
                 .map(other -> other.forUse(use));
@@ -150,20 +159,26 @@ record PreviousVersionCheck(MigrationWatcher watcher, RowStore store, Supplier<S
                 null, doubt == null ? Doubt.Mark.EARLIER_CHANGES : doubt.cause().mark());
     }
 
-    /** Whether the long values of a key's record are those of its row. */
+    /**
+     * Returns whether a key's record is known to equal its row, so that it can supply the TOAST values that an update
+     * omits.
+     */
     boolean isFresh(RowKey key) {
         Freshness freshness = watcher.freshness(key.table());
         return freshness == null || freshness.isFresh(key);
     }
 
-    /** Whether a migration may have moved an erased row to this key. Nothing of that row may be written then. */
+    /**
+     * Returns whether a migration may have moved an erased row to this key. If so, none of the row's values may be
+     * written.
+     */
     boolean mayBeErased(RowKey key) throws IOException {
         Freshness freshness = watcher.freshness(key.table());
         if (freshness == null || freshness.isFresh(key)) {
             return false;
         }
         TableState table = store.state().table(key.table());
-        // Under a redefined key, even a record that exists may be that of another row.
+        // If the table's key was redefined, even an existing record may belong to another row.
         boolean suspect = !store.get(key, upcoming).exists()
                 || !table.definition()
                         .hasKeyOf(Objects.requireNonNull(table.doubt()).before());

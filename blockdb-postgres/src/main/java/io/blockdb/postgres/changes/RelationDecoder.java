@@ -27,11 +27,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides how the rows in the log are read. The log describes a table before its first change, and again after each
- * {@code ALTER TABLE}. That description is from the time of the change, while the definition is from some time after
- * it. Where they disagree, a migration lies between them, even one that was undone.
+ * Turns pgoutput's Relation messages into the row formats with which changes are decoded. pgoutput describes a table
+ * before its first change, and again after each {@code ALTER TABLE}. That description dates from the time of the
+ * change, while the catalog definition was read later. If they disagree, a migration happened in between, even if it
+ * was undone, and the table is put in doubt.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class RelationDecoder {
 
@@ -42,19 +43,26 @@ final class RelationDecoder {
     private final Map<Long, LogMessage.Relation> relations = new HashMap<>();
     private final Map<Long, Target> targets = new HashMap<>();
 
-    /** The partitions that were described without whole old rows, by their roots. */
+    /**
+     * The OIDs of the partitions that pgoutput described without {@code REPLICA IDENTITY FULL}, by the OID of their
+     * partition root.
+     */
     private final Map<Long, Set<Long>> keyOnlyPartitions = new HashMap<>();
 
-    /** The descriptions since the last change: of its table, and then of its partition. */
-    private final List<LogMessage.Relation> announced = new ArrayList<>();
+    /**
+     * The Relation messages received since the last change. pgoutput sends one for the next change's table, and then
+     * one for its partition.
+     */
+    private final List<LogMessage.Relation> pendingRelations = new ArrayList<>();
 
     /**
-     * How to read the changes of one table.
+     * How to decode the changes of one PostgreSQL table, and which ledger table receives them.
      *
-     * @param state the one that it was made for
-     * @param format null if the rows have no key that can be identified
-     * @param compositesAsText whether a composite type has changed, so that the rows may have its former attributes
-     * @param wholeOldRows whether each update and delete has the whole row before it
+     * @param state the table state from which this target was built
+     * @param format null if the key columns cannot be identified, or include an excluded column
+     * @param compositesAsText whether composite values stay strings, because a type was altered and the rows may have
+     *     its former attributes
+     * @param wholeOldRows whether each update and delete carries the complete old row ({@code REPLICA IDENTITY FULL})
      * @param keysMayRepeat whether the key is deferrable
      */
     record Target(
@@ -76,25 +84,28 @@ final class RelationDecoder {
     void define(LogMessage.Relation relation) {
         relations.put(relation.oid(), relation);
         targets.remove(relation.oid());
-        announced.add(relation);
+        pendingRelations.add(relation);
     }
 
     void define(LogMessage.Type type) {
         types.announce(type);
     }
 
-    /** Takes note of a change that is not applied. The log does not repeat the descriptions before it. */
+    /** Processes the Relation messages that precede a skipped change, because pgoutput does not send them again. */
     void pass(long relation) {
         notePartitions(relation);
     }
 
-    /** Returns the partitions that were described for a change of a table. */
+    /**
+     * Notes the replica identity of the partitions that pgoutput has described since the last change, and returns their
+     * OIDs.
+     */
     private List<Long> notePartitions(long root) {
-        if (announced.isEmpty()) {
+        if (pendingRelations.isEmpty()) {
             return List.of();
         }
         List<Long> partitions = new ArrayList<>();
-        for (LogMessage.Relation relation : announced) {
+        for (LogMessage.Relation relation : pendingRelations) {
             if (relation.oid() != root) {
                 partitions.add(relation.oid());
                 Set<Long> keyOnly = keyOnlyPartitions.computeIfAbsent(root, unused -> new HashSet<>());
@@ -103,29 +114,37 @@ final class RelationDecoder {
                 }
             }
         }
-        announced.clear();
+        pendingRelations.clear();
         return partitions;
     }
 
-    /** Forgets the descriptions before a truncation. They are of its tables, and not of partitions. */
+    /**
+     * Discards the Relation messages that precede a Truncate message. They describe the truncated tables, and must not
+     * be mistaken for partitions.
+     */
     void passTruncation() {
-        announced.clear();
+        pendingRelations.clear();
     }
 
-    /** The target of an earlier change, or null. It is only good for guessing the keys of later ones. */
+    /**
+     * Returns the target that decoded a table's previous change, or null. It may be outdated, so it serves only to
+     * predict keys for prefetching.
+     */
     @Nullable
     Target lastTarget(long relation) {
         return targets.get(relation);
     }
 
     /**
-     * Starts a doubt if the change contradicts the definition. The caller has waited for a definition from after it.
+     * Returns the target that decodes a change, and puts the table in doubt if the change contradicts its definition.
+     * The caller must have read that definition in a snapshot that includes the change.
      */
     Target targetOf(TableName name, LogMessage.Change change) throws IOException, SQLException {
         List<Long> partitions = notePartitions(change.relation());
         SourceTable found = watcher.found(name);
         if (found != null && !found.members().containsAll(partitions)) {
-            // A partition has come and gone between two readings, and has taken its rows along.
+            // The row's partition was attached and removed again between two catalog reads, and its rows vanished with
+            // it.
             watcher.doubt(name, Doubt.Cause.MIGRATION);
         }
         Target target = targets.get(change.relation());
@@ -133,7 +152,8 @@ final class RelationDecoder {
             target = build(name, Objects.requireNonNull(relations.get(change.relation())));
             targets.put(change.relation(), target);
             if (!target.state().definition().composites().isEmpty()) {
-                // The attributes were read after the definition. Only another reading shows that they belong to it.
+                // The composite types' attributes were read after the definition. Reread the definition to confirm that
+                // they still match it.
                 watcher.read(List.of(name));
             }
         }
@@ -141,13 +161,16 @@ final class RelationDecoder {
         if (format != null
                 && !target.state().definition().labels().isEmpty()
                 && format.hasUnknownLabel(change.after())) {
-            // A label that was added, used and renamed between two readings looks like a new one in the definition.
+            // The row has an enum label that was added, used and renamed between two catalog reads. The definition
+            // shows that only as a new label.
             watcher.doubt(name, Doubt.Cause.MIGRATION);
         }
         return target;
     }
 
-    @SuppressWarnings("ReferenceEquality") // Both are replaced only when they change, and this runs for each row.
+    @SuppressWarnings(
+            "ReferenceEquality") // Identity suffices and is fast: the definition and the selection are replaced only
+    // when they change.
     private boolean isCurrent(Target target) {
         TableState state = store.state().table(target.name());
         return state.definition() == target.state().definition()
@@ -187,20 +210,28 @@ final class RelationDecoder {
                 state,
                 key.isEmpty() || filter.exposesKey() ? null : new RowFormat(columns, key, types, filter),
                 asText,
-                // Assuming partitions keeps a moved row erased.
+                // Treat a dropped table as partitioned, so that an erased row stays erased if it moved between
+                // partitions.
                 found == null || found.partitioned(),
-                // With FULL only on the root, the log has nulls where a partition has left columns out.
+                // If only the root has REPLICA IDENTITY FULL, a partition's old rows have nulls for the columns that it
+                // did not log.
                 relation.fullIdentity() && (keyOnly == null || keyOnly.isEmpty()),
                 relation.fullIdentity() && found != null && found.deferrable());
     }
 
-    /** A row from before a column was appended has the definition's first columns. */
+    /**
+     * Returns whether the WAL's columns are a prefix of the definition's, as they are for a row from before columns
+     * were appended.
+     */
     private static boolean isPrefix(List<RowFormat.Column> columns, SourceDefinition definition) {
         return columns.size() <= definition.columns().size()
                 && RowFormat.columnsOf(definition).subList(0, columns.size()).equals(columns);
     }
 
-    /** The key's columns in their order, under the names that the rows have. Empty if they cannot be identified. */
+    /**
+     * Returns the key columns in key order, under their names in the Relation message, or an empty list if they cannot
+     * be identified.
+     */
     private static List<String> findKey(LogMessage.Relation relation, TableState state) {
         List<String> names =
                 relation.columns().stream().map(RowFormat.Column::name).toList();
@@ -209,7 +240,8 @@ final class RelationDecoder {
                         state.definition(), doubt == null ? state.definition() : doubt.before())
                 .filter(definition -> !definition.key().isEmpty())
                 .toList();
-        // The log flags the key's columns without their order. Under FULL it flags all columns.
+        // pgoutput flags the replica identity's columns, but not their order in the key. With REPLICA IDENTITY FULL it
+        // flags all columns.
         List<String> flagged =
                 names.stream().filter(relation.identity()::contains).toList();
         for (SourceDefinition definition : definitions) {
@@ -222,7 +254,7 @@ final class RelationDecoder {
         for (SourceDefinition definition : definitions) {
             List<Integer> positions = definition.keyPositions();
             if (!relation.fullIdentity() && positions.size() == flagged.size()) {
-                // A rename keeps the order of the columns.
+                // The key columns were renamed. A rename keeps the column order, so match them by position.
                 List<Integer> sorted = positions.stream().sorted().toList();
                 return positions.stream().map(sorted::indexOf).map(flagged::get).toList();
             } else if (relation.fullIdentity() && hasKeyAt(relation, definition)) {
@@ -232,7 +264,10 @@ final class RelationDecoder {
         return relation.fullIdentity() ? List.of() : flagged;
     }
 
-    /** Whether the rows have the definition's types up to the last column of its key, so that only names can differ. */
+    /**
+     * Returns whether the Relation message has the definition's column types up to the last key column, so that these
+     * columns can differ only in name.
+     */
     private static boolean hasKeyAt(LogMessage.Relation relation, SourceDefinition definition) {
         int length = Collections.max(definition.keyPositions()) + 1;
         return definition.lastNumber() > 0

@@ -37,21 +37,25 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns the changes of one transaction into parts. After a restart, it skips what the ledger has of them.
+ * Converts the changes of one PostgreSQL transaction into {@link Part}s, each of which fits into a batch. After a
+ * restart, it skips the changes that the ledger already has.
  *
- * <p>Each run of changes that fits into a batch becomes up to three kinds of parts, in this order:
- *
+ * <p>Each batch-sized group of changes produces up to three kinds of part, in this order:
  * <ol>
- *   <li><i>corrections</i>, without a user: the rows from before the changes, where the records differ from them
- *   <li><i>traces</i>: the rows that the changes have both inserted and deleted
- *   <li>their net effect
+ *   <li><i>corrections</i>, with the connector as author: the rows as they were before the changes, where the records
+ *       differ from them
+ *   <li><i>traces</i>: inserts of the rows that the changes both inserted and deleted
+ *   <li>the net effect of the changes
  * </ol>
- *
- * Only the last one counts its changes as done. So a restart meets them again, and finds the corrections in the ledger.
+ * Only the last kind advances the position's count of applied changes. After a crash before it, the changes are
+ * replayed, and the corrections are found to be in the ledger already.
  */
 final class SourceTransaction {
 
-    /** A reference that says this could pass for a mark, and a search would take it for one. */
+    /**
+     * Matches the text of an attribution mark. An application's reference that contains it is not used, because readers
+     * and searches would mistake it for a mark.
+     */
     private static final Pattern IMITATION = Pattern.compile(
             Stream.of(Doubt.Mark.values()).map(mark -> mark.text).collect(Collectors.joining("|")),
             Pattern.CASE_INSENSITIVE);
@@ -61,7 +65,7 @@ final class SourceTransaction {
 
     private final LogMessage.Begin begin;
     private final Position start;
-    private final PreviousVersionCheck judge;
+    private final PreviousVersionCheck versionCheck;
     private final MigrationWatcher watcher;
     private final RowStore store;
     private final Position.Partial resumed;
@@ -80,15 +84,19 @@ final class SourceTransaction {
     private Position.Partial written;
     private long changes;
 
-    /** The origin of the row that the last change has deleted from a partitioned table. */
+    /**
+     * If the previous change deleted a row from a partitioned table, that row's original key, and otherwise null. An
+     * insert that follows may be the same row moving to another partition.
+     */
     private @Nullable RowKey justDeleted;
 
-    SourceTransaction(LogMessage.Begin begin, Position position, PreviousVersionCheck judge, TableFamilies families) {
+    SourceTransaction(
+            LogMessage.Begin begin, Position position, PreviousVersionCheck versionCheck, TableFamilies families) {
         this.begin = begin;
         this.start = position.dated(begin.micros());
-        this.judge = judge;
-        watcher = judge.watcher();
-        store = judge.store();
+        this.versionCheck = versionCheck;
+        watcher = versionCheck.watcher();
+        store = versionCheck.store();
         resumed = Objects.requireNonNullElse(position.partial(), new Position.Partial(0, 0, false));
         written = resumed;
         claims = new PartClaims(authors, store.state().has(FollowOption.AUTHORS));
@@ -96,7 +104,10 @@ final class SourceTransaction {
         scope = new TriggerScope(families);
     }
 
-    /** Takes each message of the transaction before any of them is applied. */
+    /**
+     * Examines a message in the first pass over the transaction, which determines the author. Every message must be
+     * previewed before any is applied.
+     */
     void preview(LogMessage message) throws SQLException {
         if (message instanceof LogMessage.Context context) {
             Claim claim = context.claim();
@@ -118,12 +129,17 @@ final class SourceTransaction {
         }
     }
 
+    /**
+     * Applies a logical decoding message in the second pass: it sets the user of the following changes, and an
+     * application's message is kept for the transaction record.
+     */
     void describe(LogMessage.Context context) throws IOException {
         if (!authors.hasChanges()) {
             return;
         }
         if (changes < resumed.changes() && context.fromTrigger() && claims.weight() >= REPEATED_MESSAGES_WEIGHT_MAX) {
-            // The ledger has these logins already. A part that ended here would set the position back.
+            // While replaying, drop the logins, which the ledger already has. Otherwise they could end a part here, and
+            // move the position backwards.
             claims.forgetLogins();
         }
         if (!effect.hasWeightLeft(claims.weight())) {
@@ -132,25 +148,33 @@ final class SourceTransaction {
         Claim claim = context.claim();
         claims.name(claim);
         scope.add(claim);
-        // Release 0.4.0 kept only the last message of a part.
-        // So a resumed transaction repeats those of its earlier parts.
+        // Release 0.4.0 recorded only the last message of each part, so a resumed transaction also records the messages
+        // of its earlier parts, up to a size limit.
         if (!context.fromTrigger()
                 && (changes >= resumed.changes() || claims.weight() < REPEATED_MESSAGES_WEIGHT_MAX)) {
             claims.keep(JsonText.normalize(context.text()));
         }
     }
 
-    /** Call it before each change that is applied. */
+    /**
+     * Determines the trigger's user for the next change of a table. Must be called before each change that is applied.
+     */
     void findUser(long relation) throws SQLException {
         claims.nameUserOfChange(scope.claimFor(relation));
     }
 
-    /** Lists a key under the present user. The part must have room for the change. */
+    /**
+     * Lists a changed key under the current user in the transaction record. The caller must have reserved space for the
+     * change with {@link #ensureCapacity}.
+     */
     private void attribute(RowKey key) {
         claims.changed(key.table(), key.text(), key.weight());
     }
 
-    /** Counts a change, and returns whether the ledger lacks it. */
+    /**
+     * Counts the transaction's next change. Returns false if it was already written before a restart, and must be
+     * skipped.
+     */
     boolean nextChange() {
         return ++changes > resumed.changes();
     }
@@ -181,32 +205,34 @@ final class SourceTransaction {
         if (from != null && to != null) {
             update(target, format, change, from, to, old);
         } else if (from != null) {
-            // The insert that may follow must be in the same part.
-            makeRoom(from.weight() + (target.partitioned() ? WriteLimits.VALUE_BYTES : 0));
+            // In a partitioned table, this delete may be half of a row movement. Reserve space, so that the insert
+            // lands in the same part.
+            ensureCapacity(from.weight() + (target.partitioned() ? WriteLimits.VALUE_BYTES : 0));
             NetEffect.Row row = effect.find(from, old);
             if (row == null) {
-                obey(from, judge.ofOldRow(target, format, from, change.before(), true));
+                applyVerdict(from, versionCheck.ofOldRow(target, format, from, change.before(), true));
             } else {
-                judgeRemoval(format, from, row, change.before());
+                checkRemoval(format, from, row, change.before());
             }
-            // The trace of a duplicate would delete the row that keeps the key.
+            // Keep no trace of a short-lived duplicate of a deferrable key: its delete would remove the record of the
+            // row that keeps the key.
             effect.remove(
                     from,
                     row,
                     row == null
                             || !target.keysMayRepeat()
-                            || !store.get(from, judge.upcoming()).exists());
-            refresh(from);
+                            || !store.get(from, versionCheck.upcoming()).exists());
+            markFresh(from);
             justDeleted = !target.partitioned() ? null : row == null ? from : row.origin();
         } else if (to != null) {
-            // The log shows a move to another partition as a delete and an insert.
+            // pgoutput sends a row's move to another partition as a delete followed by an insert.
             RowKey origin = deleted != null && deleted.table().equals(table) ? deleted : null;
             RowFormat.Value value = format.value(change.after(), Map.of());
             if (origin == null) {
-                makeRoom(to.weight() + value.json().length);
+                ensureCapacity(to.weight() + value.json().length);
             }
             doubtIfIncomplete(table, value, true);
-            judgeNewKey(target, to);
+            checkNewKey(target, to);
             put(to, format, value, origin == null ? to : origin, true);
         }
         if (from != null) {
@@ -218,7 +244,8 @@ final class SourceTransaction {
     }
 
     /**
-     * Leaves out a change whose row has no key that the follower can identify or may show. The record keeps its user.
+     * Skips a change whose key cannot be identified or includes an excluded column, and records a gap for its table.
+     * The transaction record still names the user.
      */
     private void skip(TableName table) throws IOException {
         String cause = "changes of " + table + " are left out, because their rows have no usable key";
@@ -231,7 +258,11 @@ final class SourceTransaction {
         }
     }
 
-    /** @param old the value that tells rows under one deferrable key apart; otherwise null */
+    /**
+     * Applies an update, which may move the row from one key to another.
+     *
+     * @param old the old row's value, which distinguishes rows that share a deferrable key; null for other keys
+     */
     private void update(
             RelationDecoder.Target target,
             RowFormat format,
@@ -241,53 +272,61 @@ final class SourceTransaction {
             byte @Nullable [] old)
             throws IOException {
         NetEffect.Row row = effect.find(from, old);
-        if (row == null && judge.mayBeErased(from)) {
-            makeRoom(to.weight());
+        if (row == null && versionCheck.mayBeErased(from)) {
+            ensureCapacity(to.weight());
             effect.notes().add(Notes.Kind.WITHHELD, to);
-            if (judge.isFresh(to)) {
-                // The row has moved to a key that the comparison would skip.
+            if (versionCheck.isFresh(to)) {
+                // The withheld row has moved to a fresh key, which the comparison would skip, so restart the
+                // comparison.
                 watcher.doubt(to.table(), Doubt.Cause.UNCERTAIN);
             }
             return;
         }
-        boolean lacksValues = change.after().contains(Cell.UNCHANGED);
-        boolean wasFresh = lacksValues && judge.isFresh(from);
-        StoredRow earlier = lacksValues ? longValues(from, row, format, wasFresh) : StoredRow.ABSENT;
+        boolean omitsToastValues = change.after().contains(Cell.UNCHANGED);
+        boolean wasFresh = omitsToastValues && versionCheck.isFresh(from);
+        StoredRow earlier = omitsToastValues ? toastSource(from, row, format, wasFresh) : StoredRow.ABSENT;
         RowFormat.Value value = earlier.erased()
                 ? new RowFormat.Value(StoredRow.WITHHELD, false, false)
                 : format.value(change.after(), earlier.exists() ? JsonText.fields(earlier.value()) : Map.of());
-        makeRoom(from.weight() + to.weight() + value.json().length - (row == null ? 0 : row.value().length));
+        ensureCapacity(from.weight() + to.weight() + value.json().length - (row == null ? 0 : row.value().length));
         byte[] known = earlier.value();
-        boolean stillUnknown =
-                value.incomplete() && lacksValues && (!wasFresh || (known != null && RowFormat.isIncomplete(known)));
+        boolean stillUnknown = value.incomplete()
+                && omitsToastValues
+                && (!wasFresh || (known != null && RowFormat.isIncomplete(known)));
         doubtIfIncomplete(from.table(), value, !from.equals(to) || !stillUnknown);
         row = effect.find(from, old);
         if (row == null) {
-            obey(from, judge.ofOldRow(target, format, from, change.before(), !from.equals(to)));
+            applyVerdict(from, versionCheck.ofOldRow(target, format, from, change.before(), !from.equals(to)));
         } else if (!from.equals(to)) {
-            judgeRemoval(format, from, row, change.before());
+            checkRemoval(format, from, row, change.before());
         }
         effect.remove(from, row, false);
         if (!from.equals(to)) {
-            refresh(from);
-            judgeNewKey(target, to);
+            markFresh(from);
+            checkNewKey(target, to);
         }
         put(to, format, value, row == null ? from : row.origin(), row != null && row.inserted());
     }
 
     /**
-     * Where the values come from that an update has not changed. A migration may have changed those of a stale record.
+     * Returns the earlier version of a row that supplies the unchanged TOAST values of an update, or
+     * {@link StoredRow#ABSENT} if there is no reliable one. A stale record is not used, because a migration may have
+     * changed its row.
      */
-    private StoredRow longValues(RowKey key, NetEffect.@Nullable Row row, RowFormat format, boolean fresh)
+    private StoredRow toastSource(RowKey key, NetEffect.@Nullable Row row, RowFormat format, boolean fresh)
             throws IOException {
         if (row == null) {
-            return fresh ? store.getOwn(key, judge.upcoming()) : StoredRow.ABSENT;
+            return fresh ? store.getOwn(key, versionCheck.upcoming()) : StoredRow.ABSENT;
         }
-        // After an ALTER TABLE in this transaction, the log has described the table again.
+        // A different format means that this transaction ran ALTER TABLE since it wrote the row, which may have changed
+        // the values.
         return fresh || row.format().equals(format) ? StoredRow.of(0, row.value()) : StoredRow.ABSENT;
     }
 
-    /** Only a comparison completes a record. {@link Freshness#wroteIncomplete} explains the last parameter. */
+    /**
+     * Puts the table in doubt if a value has unknown columns, which only a table comparison can fill in.
+     * {@link Freshness#wroteIncomplete} explains {@code isNew}.
+     */
     private void doubtIfIncomplete(TableName table, RowFormat.Value value, boolean isNew) throws IOException {
         if (value.incomplete()) {
             if (watcher.freshness(table) == null) {
@@ -297,25 +336,32 @@ final class SourceTransaction {
         }
     }
 
-    /** A row leaves its key after this part has updated it. The update needed no record, but the delete does. */
-    private void judgeRemoval(RowFormat format, RowKey key, NetEffect.Row row, List<Cell> before) throws IOException {
-        if (!row.inserted() && row.origin().equals(key) && !corrections.containsKey(key) && judge.awaitsChunk(key)) {
-            obey(key, judge.ofUncopiedRow(format, key, before));
+    /**
+     * Handles a row that this part has updated and that now leaves its key. The update needed no existing record, but
+     * the delete does, so a row that was not copied yet first gets one with unknown values.
+     */
+    private void checkRemoval(RowFormat format, RowKey key, NetEffect.Row row, List<Cell> before) throws IOException {
+        if (!row.inserted()
+                && row.origin().equals(key)
+                && !corrections.containsKey(key)
+                && versionCheck.awaitsChunk(key)) {
+            applyVerdict(key, versionCheck.ofUncopiedRow(format, key, before));
         }
     }
 
-    private void judgeNewKey(RelationDecoder.Target target, RowKey key) throws IOException {
+    private void checkNewKey(RelationDecoder.Target target, RowKey key) throws IOException {
         if (!effect.touches(key)) {
-            obey(key, judge.ofNewKey(target, key));
+            applyVerdict(key, versionCheck.ofNewKey(target, key));
         }
     }
 
-    private void obey(RowKey key, PreviousVersionCheck.Verdict verdict) throws IOException {
+    private void applyVerdict(RowKey key, PreviousVersionCheck.Verdict verdict) throws IOException {
         RowWrite correction = verdict.correction();
         Doubt.Mark needed = verdict.mark();
         if (correction != null && written.traced()) {
-            // The traces of these changes were written before a restart, and no correction may follow them.
-            obey(key, judge.unknown(key));
+            // The traces of these changes were written before a restart, and no correction may follow them, so mark the
+            // change instead.
+            applyVerdict(key, versionCheck.unknown(key));
         } else if (correction != null) {
             if (correctionsWeight + correction.weight() > CORRECTIONS_WEIGHT_MAX) {
                 writeCorrections();
@@ -329,7 +375,7 @@ final class SourceTransaction {
         }
     }
 
-    private void refresh(RowKey key) throws IOException {
+    private void markFresh(RowKey key) throws IOException {
         Freshness freshness = watcher.freshness(key.table());
         if (freshness != null) {
             freshness.refresh(key);
@@ -337,27 +383,28 @@ final class SourceTransaction {
     }
 
     /**
-     * An event replaces no record. The position keeps a replay from coming here, and a chunk follows the inserts that
-     * it has seen. So each insert is a new event, even if its key has an equal or an erased one.
+     * Records an insert into an outbox table as a new event, under the next free variant of its key. An event never
+     * replaces a record, even an equal or erased one. The insert cannot be a duplicate: the position filters out
+     * replayed changes, and a comparison applies a chunk only after the inserts that the chunk contains.
      *
-     * @param value null for an update
+     * @param value null for an update, which is only noted in the transaction record
      */
     private void addEvent(RowKey key, RowFormat format, RowFormat.@Nullable Value value) throws IOException {
-        makeRoom(2 * key.weight() + (value == null ? 0 : value.json().length));
+        ensureCapacity(2 * key.weight() + (value == null ? 0 : value.json().length));
         modes.put(key.table(), RowWrite.Mode.EVENT);
         if (value == null) {
             effect.notes().add(Notes.Kind.UPDATED_EVENT, key);
             return;
         }
-        RowKey free = judge.freeEventKey(key, effect::touches);
+        RowKey free = versionCheck.freeEventKey(key, effect::touches);
         put(free, format, value, free, true);
         attribute(free);
         if (!free.equals(key)) {
             effect.notes().add(Notes.Kind.REUSED_EVENT_KEY, key);
-            refresh(key);
+            markFresh(key);
         }
-        if (value.incomplete() && judge.isFresh(key)) {
-            // Only a comparison finds the unknown values, and it skips fresh keys.
+        if (value.incomplete() && versionCheck.isFresh(key)) {
+            // Only a comparison can fill in the unknown values, and it skips fresh keys, so restart it.
             watcher.doubt(key.table(), Doubt.Cause.UNCERTAIN);
         }
     }
@@ -371,15 +418,18 @@ final class SourceTransaction {
         if (value.incomplete()) {
             effect.notes().add(Notes.Kind.INCOMPLETE, key);
             if (!inserted) {
-                obey(key, judge.unknown(key));
+                applyVerdict(key, versionCheck.unknown(key));
             }
         }
-        refresh(key);
+        markFresh(key);
     }
 
     /**
-     * A restart repeats a truncation that is half done, and finds only the remaining records. It gives the table a new
-     * file, as a rewrite does. So the table is in doubt, and the rows that it has deleted are unknown.
+     * Applies a {@code TRUNCATE} by deleting each of the table's records, except in an outbox. After a crash, a
+     * half-applied truncation is repeated, and finds only the remaining records.
+     *
+     * <p>Like a rewrite, {@code TRUNCATE} gives the table a new relfilenode. The table is therefore in doubt, and the
+     * deletes of stale records are marked, because their old rows are unknown.
      */
     void truncate(TableName table) throws IOException {
         justDeleted = null;
@@ -390,19 +440,19 @@ final class SourceTransaction {
         writeCorrections();
         RowStore.Cursor records = store.scan(table);
         for (RowStore.Row row = records.next(); row != null; row = records.next()) {
-            makeRoom(2 * row.key().weight());
+            ensureCapacity(2 * row.key().weight());
             store.expect(row.key(), row.stored());
             if (!effect.touches(row.key())) {
                 attribute(row.key());
-                if (!judge.isFresh(row.key())) {
-                    obey(row.key(), judge.unknown(row.key()));
+                if (!versionCheck.isFresh(row.key())) {
+                    applyVerdict(row.key(), versionCheck.unknown(row.key()));
                 }
             }
             effect.remove(row.key(), null, false);
         }
     }
 
-    /** Writes the rest, and returns the position after the transaction. */
+    /** Writes the transaction's last part, and returns the position after the transaction. */
     Position commit(long endLsn) throws IOException {
         if (changes == 0) {
             return start.advancedTo(endLsn);
@@ -420,14 +470,21 @@ final class SourceTransaction {
         return after;
     }
 
-    /** Ends the part before the present change, unless that fits. */
-    private void makeRoom(int weight) throws IOException {
+    /**
+     * Ends the current part before the current change, unless the change's {@code weight}, in estimated bytes, still
+     * fits.
+     */
+    private void ensureCapacity(int weight) throws IOException {
         if (!effect.hasRoom(weight + claims.weight())) {
             endPart(changes - 1);
         }
     }
 
-    /** @param applied how many changes of the transaction the ledger has afterwards */
+    /**
+     * Writes the accumulated changes as a part that is not the transaction's last, and begins the next part.
+     *
+     * @param applied how many of the transaction's changes the ledger has after this part
+     */
     private void endPart(long applied) throws IOException {
         Map<String, String> claimed = claims.endPart();
         doubtDeferrableKeys();
@@ -438,7 +495,10 @@ final class SourceTransaction {
         mark = null;
     }
 
-    /** Between two parts, two rows may share a deferrable key, and the ledger can hold only one. */
+    /**
+     * Puts the changed tables with deferrable keys in doubt. At the boundary between two parts, two rows may share such
+     * a key, and the ledger can hold only one of them.
+     */
     private void doubtDeferrableKeys() throws IOException {
         for (TableName table : deferrable) {
             modes.put(table, RowWrite.Mode.UNCERTAIN);
@@ -463,7 +523,8 @@ final class SourceTransaction {
     private void writeTraces(Map<String, String> claimed) throws IOException {
         List<RowWrite> traces = new ArrayList<>();
         for (RowWrite trace : effect.traces()) {
-            // After a restart a part may end at another change, so only the ledger says which traces it has.
+            // After a restart a part may end at a different change, so check in the ledger which traces were already
+            // written.
             if (!resumed.traced() || !isWritten(trace)) {
                 traces.add(trace);
             }

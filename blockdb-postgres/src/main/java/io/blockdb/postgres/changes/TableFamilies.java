@@ -9,9 +9,10 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Keeps the answers of {@link AuthorTrigger#familyOf} for a moment, so that not every transaction needs a query.
+ * Caches each table's partitions and parents ({@link AuthorTrigger#familyOf}) for about a second, so that not every
+ * transaction needs a catalog query.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class TableFamilies {
 
@@ -23,7 +24,10 @@ final class TableFamilies {
         this.trigger = trigger;
     }
 
-    /** Call it only between transactions, because both passes over one must get the same answers. */
+    /**
+     * Clears the cache if it has expired. Must be called only between transactions, because both passes over a
+     * transaction must get the same results.
+     */
     void forgetOld() {
         if (lifetime.isDue()) {
             families.clear();

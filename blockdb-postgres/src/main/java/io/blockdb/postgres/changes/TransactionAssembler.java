@@ -25,16 +25,17 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies the messages of a slot from a position up to an LSN.
+ * Groups a replication slot's messages into transactions and applies them to a {@link RowStore}, from the store's
+ * position up to a given LSN.
  *
- * <p>A slot that is behind the position first repeats transactions. The last of these must be the one that the position
- * names. That finds a source which was restored with its slot, and whose log has since grown beyond the position.
+ * <p>A slot that is behind the position first replays transactions, which are skipped. The last of them must be the
+ * transaction that the position names. This detects a source that was restored together with its slot, and whose WAL
+ * has since grown beyond the position.
  *
- * <p>It takes messages from the stream before it needs them. One reading of the definitions, and one request for
- * records, then serve many transactions.
+ * <p>Messages are read ahead, so that one catalog read and one request for records serve many transactions.
  *
- * <p>The last message of a transaction may change its author, and an author can never be corrected. So each transaction
- * is read to its commit before any of it is applied.
+ * <p>A transaction's last message may change its author, and an author can never be corrected. Each transaction is
+ * therefore read up to its commit before any of it is applied.
  */
 public final class TransactionAssembler implements Closeable {
 
@@ -43,53 +44,63 @@ public final class TransactionAssembler implements Closeable {
 
     private final MigrationWatcher watcher;
     private final RelationDecoder decoder;
-    private final PreviousVersionCheck judge;
+    private final PreviousVersionCheck versionCheck;
     private final TableFamilies families;
     private final RowStore store;
     private final long until;
-    private final Deque<LogMessage> ahead = new ArrayDeque<>();
+    private final Deque<LogMessage> readAhead = new ArrayDeque<>();
 
-    /** The rest of a transaction whose commit was not among the messages ahead. Null if nothing waits there. */
+    /**
+     * The remaining messages of a transaction whose commit did not fit into the read-ahead buffer. Null if no such
+     * messages are pending.
+     */
     private @Nullable Spool spool;
 
-    /** Whether the spool still lacks the commit. */
+    /** Whether the current transaction is still being read into the spool, because its commit has not arrived. */
     private boolean spooling;
 
-    /** Its state may be outdated. The store has the present one. */
+    /**
+     * The position after the last complete transaction. The connector state inside it may be outdated; the store has
+     * the current one.
+     */
     private Position position;
 
     private LogMessage.Begin begin = Position.NO_TRANSACTION;
-    private LogMessage.Begin lastRepeated;
+    private LogMessage.Begin lastReplayed;
     private boolean recognised;
 
-    /** Null between transactions, and in a repeated one. */
+    /** The transaction being applied. Null between transactions, and while one is skipped, such as a replayed one. */
     private @Nullable SourceTransaction transaction;
 
     /**
-     * Begins at the position of the store.
+     * Creates an assembler that starts at the store's position.
      *
-     * @param watcher has read all definitions
-     * @param slotLsn where the slot begins
+     * @param watcher a watcher that has already read all definitions
+     * @param slotLsn the slot's {@code confirmed_flush_lsn}, at which the stream starts
+     * @param until the LSN before which a transaction must commit to be applied
      */
     public TransactionAssembler(
             Source source, MigrationWatcher watcher, RowStore store, HashSecret secret, long slotLsn, long until) {
         this.watcher = watcher;
         this.decoder = new RelationDecoder(source, watcher, store, secret);
-        this.judge = new PreviousVersionCheck(watcher, store, this::upcomingKeys);
+        this.versionCheck = new PreviousVersionCheck(watcher, store, this::upcomingKeys);
         this.families = new TableFamilies(new AuthorTrigger(source));
         this.store = store;
         this.until = until;
         position = store.position();
-        lastRepeated = position.last().lsn() < slotLsn ? position.last() : Position.NO_TRANSACTION;
+        lastReplayed = position.last().lsn() < slotLsn ? position.last() : Position.NO_TRANSACTION;
         recognised = slotLsn == position.lsn() && position.partial() == null;
     }
 
-    /** The position after the last whole transaction. */
+    /** Returns the position after the last complete transaction, with the store's current state. */
     public Position position() {
         return position.with(store.state());
     }
 
-    /** Whether the log is known to continue the ledger. Until then, nothing may be confirmed. */
+    /**
+     * Returns whether the stream is known to continue the history that the ledger has. Until then, no LSN may be
+     * confirmed to the slot.
+     */
     public boolean isRecognised() {
         return recognised;
     }
@@ -102,7 +113,7 @@ public final class TransactionAssembler implements Closeable {
         return isBetweenTransactions() && position.lsn() >= until;
     }
 
-    /** Applies the next message, or puts it into the spool. Returns false if none has come in this time. */
+    /** Applies the next message, or appends it to the spool. Returns false if none arrived within {@code millis}. */
     public boolean advance(ChangeStream stream, long millis) throws IOException, SQLException {
         if (spooling) {
             LogMessage next = stream.poll(millis);
@@ -113,19 +124,20 @@ public final class TransactionAssembler implements Closeable {
             }
             return next != null;
         }
-        if (ahead.isEmpty()) {
+        if (readAhead.isEmpty()) {
             long weight = 0;
             for (LogMessage next = poll(stream, millis); next != null; next = poll(stream, 0)) {
-                ahead.add(next);
+                readAhead.add(next);
                 weight += next.weight();
-                // A failure must wait until these are applied, because a repair then gives up the slot.
+                // Poll only while a message is available. A stream failure must not be thrown before the buffered
+                // messages are applied, because a repair then drops the slot.
                 boolean more = spool != null || stream.hasMessage();
-                if (!more || ahead.size() == AHEAD_MESSAGES_MAX || weight > AHEAD_WEIGHT_MAX) {
+                if (!more || readAhead.size() == AHEAD_MESSAGES_MAX || weight > AHEAD_WEIGHT_MAX) {
                     break;
                 }
             }
         }
-        LogMessage message = ahead.poll();
+        LogMessage message = readAhead.poll();
         if (message != null) {
             accept(message);
         }
@@ -146,7 +158,7 @@ public final class TransactionAssembler implements Closeable {
 
     private void preview(SourceTransaction begun) throws SQLException {
         families.forgetOld();
-        for (LogMessage next : ahead) {
+        for (LogMessage next : readAhead) {
             if (next instanceof LogMessage.Commit) {
                 return;
             }
@@ -169,8 +181,9 @@ public final class TransactionAssembler implements Closeable {
             begin = next;
             recognised |= position.partial() != null && next.equals(position.last());
             reach(next.lsn());
-            transaction =
-                    recognised && next.lsn() < until ? new SourceTransaction(next, position, judge, families) : null;
+            transaction = recognised && next.lsn() < until
+                    ? new SourceTransaction(next, position, versionCheck, families)
+                    : null;
             if (transaction != null) {
                 preview(transaction);
             }
@@ -207,7 +220,7 @@ public final class TransactionAssembler implements Closeable {
     private void reach(long lsn) {
         boolean partial = position.partial() != null;
         if (!recognised && lsn >= position.lsn() + (partial ? 1 : 0)) {
-            if (partial || !lastRepeated.equals(position.last())) {
+            if (partial || !lastReplayed.equals(position.last())) {
                 throw FollowException.lostLog("PostgreSQL was restored: before " + Source.lsnText(position.lsn())
                         + ", its log has other transactions than the ledger");
             }
@@ -217,13 +230,13 @@ public final class TransactionAssembler implements Closeable {
     }
 
     /**
-     * Counts a change, and returns its table once the definition is from after it. Returns null if the ledger has the
-     * change, or does not follow the table. All changes are counted, because a partial position must mean the same with
-     * other tables.
+     * Counts a change, waits until its table's definition has been read in a snapshot that includes it, and returns its
+     * ledger table. Returns null if the ledger already has the change, or its table is not captured. Those changes are
+     * counted too, so that a mid-transaction position stays valid when the set of captured tables changes.
      */
     private @Nullable TableName nextChange(long relation) throws IOException, SQLException {
         if (transaction == null) {
-            lastRepeated = begin;
+            lastReplayed = begin;
             return null;
         }
         TableName table = transaction.nextChange() ? watcher.nameOf(relation) : null;
@@ -235,7 +248,7 @@ public final class TransactionAssembler implements Closeable {
     }
 
     private Stream<LogMessage.Change> upcomingChanges() {
-        return ahead.stream().filter(LogMessage.Change.class::isInstance).map(LogMessage.Change.class::cast);
+        return readAhead.stream().filter(LogMessage.Change.class::isInstance).map(LogMessage.Change.class::cast);
     }
 
     private Stream<TableName> upcomingTables() {
@@ -244,7 +257,10 @@ public final class TransactionAssembler implements Closeable {
                 .filter(Objects::nonNull);
     }
 
-    /** The keys whose records the next changes will need. A wrong guess only wastes a read. */
+    /**
+     * Predicts the keys whose records the buffered changes will need, for prefetching. A wrong guess only wastes a
+     * read.
+     */
     private Stream<RowKey> upcomingKeys() {
         return upcomingChanges().mapMulti((change, keys) -> {
             RelationDecoder.Target target = decoder.lastTarget(change.relation());

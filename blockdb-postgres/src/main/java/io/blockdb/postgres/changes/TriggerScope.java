@@ -8,17 +8,20 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Says which changes the trigger's last user has made, in one pass over a transaction.
+ * Determines which changes the author trigger's latest message covers, during one pass over a transaction.
  *
- * <p>A table whose trigger is missing or disabled sends no message, and its statement may run under another user. So a
- * user gets only the changes of the tables whose triggers have named that user, with no other user since. The last
- * message alone is not enough, because one statement can change several tables in turns.
+ * <p>A table whose trigger is missing or disabled emits no message, and its statement may run under another user. A
+ * user is therefore credited only with changes of tables whose triggers have named that user, with no other user named
+ * since. The last message's table alone is not enough, because one statement can alternate between several tables.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class TriggerScope {
 
-    /** False messages must not fill the heap. A table that is forgotten only makes a user unknown. */
+    /**
+     * The maximum number of OIDs remembered, so that forged messages cannot fill the heap. Forgetting a table only
+     * makes the user of its changes unknown.
+     */
     private static final int TABLES_MAX = 20_000;
 
     private final TableFamilies families;
@@ -30,7 +33,7 @@ final class TriggerScope {
         this.families = families;
     }
 
-    /** Takes the next message. Those of the application change nothing. */
+    /** Processes the transaction's next message. Application messages are ignored. */
     void add(Claim claim) {
         if (!claim.fromTrigger()) {
             return;
@@ -44,7 +47,10 @@ final class TriggerScope {
         last = claim;
     }
 
-    /** The message with the user of the next change of a table; null if the trigger has not named that user. */
+    /**
+     * Returns the trigger message that names the user of a table's next change, or null if no trigger on that table,
+     * its partitions or its parents has named the current user.
+     */
     @Nullable
     Claim claimFor(long oid) throws SQLException {
         boolean named = last != null

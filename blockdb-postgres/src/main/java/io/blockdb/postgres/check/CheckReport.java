@@ -23,10 +23,10 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** The result of a check: what differs, and what it could not compare. */
+/** The result of {@code follow --check}: the rows that differ from their records, and what could not be compared. */
 public final class CheckReport implements Report {
 
-    /** How many keys are listed for each outcome. */
+    /** The maximum number of keys listed for each comparison outcome. */
     private static final int LISTED_MAX = 100;
 
     private final Map<Outcome, Long> counts = new EnumMap<>(Outcome.class);
@@ -35,20 +35,26 @@ public final class CheckReport implements Report {
     private final FollowState state;
     private final Map<TableName, SourceTable> tables;
     private final long lsn;
-    private final long fromLog;
+    private final long changesFromWal;
     private final long lastCommit;
-    private final boolean running;
+    private final boolean connectorRunning;
     private final SchemaTables.Unfollowed unfollowed;
     private final List<FollowException> triggerProblems;
     private boolean caughtUp;
 
-    /** @param overlay has the changes that were only in PostgreSQL's log */
+    /**
+     * Creates a report without any compared rows.
+     *
+     * @param lsn the LSN at which rows and records are compared
+     * @param overlay the ledger's state, plus the changes that the check read from the WAL because the ledger lacked
+     *     them
+     */
     CheckReport(
             Map<TableName, SourceTable> tables,
             List<String> gaps,
             long lsn,
             LedgerOverlay overlay,
-            boolean running,
+            boolean connectorRunning,
             SchemaTables.Unfollowed unfollowed,
             List<FollowException> triggerProblems) {
         this.triggerProblems = triggerProblems;
@@ -57,9 +63,9 @@ public final class CheckReport implements Report {
         this.tables = tables;
         this.gaps = gaps;
         this.lsn = lsn;
-        fromLog = overlay.changes();
+        changesFromWal = overlay.changes();
         lastCommit = overlay.lastCommit();
-        this.running = running;
+        this.connectorRunning = connectorRunning;
     }
 
     void add(Outcome outcome, RowKey key) {
@@ -83,7 +89,7 @@ public final class CheckReport implements Report {
     }
 
     boolean isBehind() {
-        return fromLog > 0 && !caughtUp;
+        return changesFromWal > 0 && !caughtUp;
     }
 
     @Override
@@ -101,8 +107,8 @@ public final class CheckReport implements Report {
         List<String> remarks = new ArrayList<>();
         gaps.forEach(gap -> remarks.add("Unrecorded gap: " + gap));
         if (isBehind()) {
-            remarks.add("The check took " + CountFormat.format(fromLog, "change") + " from PostgreSQL's log"
-                    + (running ? ". The connector is making no progress" : ". The connector is not running"));
+            remarks.add("The check took " + CountFormat.format(changesFromWal, "change") + " from PostgreSQL's log"
+                    + (connectorRunning ? ". The connector is making no progress" : ". The connector is not running"));
         }
         state.doubted().stream()
                 .filter(tables::containsKey)
@@ -144,7 +150,7 @@ public final class CheckReport implements Report {
         if (count(Outcome.OLDER_EVENT) > 0) {
             parts.add("added and dropped columns of " + CountFormat.format(count(Outcome.OLDER_EVENT), "event"));
         }
-        if (fromLog > 0) {
+        if (changesFromWal > 0) {
             parts.add("the records of the changes that were taken from the log");
         }
         parts.add("edits that were undone or overwritten since, and the ledger's signatures");
@@ -159,9 +165,9 @@ public final class CheckReport implements Report {
                     + CountFormat.format(count(Outcome.EQUAL, Outcome.HASHED, Outcome.OLDER_EVENT), "row") + " in "
                     + CountFormat.format(tables.size(), "table")
                     + (erased == 0 ? "" : ", except for " + CountFormat.format(erased, "erased row"))
-                    + (fromLog == 0
+                    + (changesFromWal == 0
                             ? ""
-                            : ". The check took " + CountFormat.format(fromLog, "change")
+                            : ". The check took " + CountFormat.format(changesFromWal, "change")
                                     + " from the log, which the connector has recorded since");
         } else if (differences() == 0 && gaps.isEmpty()) {
             return isBehind()
@@ -192,8 +198,8 @@ public final class CheckReport implements Report {
         json.writeBooleanField("matches", passed());
         json.writeStringField("lsn", Source.lsnText(lsn));
         json.writeBooleanField("behind", isBehind());
-        json.writeNumberField("taken_from_log", fromLog);
-        json.writeBooleanField("follower_running", running);
+        json.writeNumberField("taken_from_log", changesFromWal);
+        json.writeBooleanField("follower_running", connectorRunning);
         for (Outcome outcome : Outcome.values()) {
             json.writeNumberField(word(outcome), count(outcome));
         }

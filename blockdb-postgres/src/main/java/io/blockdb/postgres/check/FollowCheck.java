@@ -46,39 +46,46 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares every row with its record at one LSN, whether or not the follower runs. It writes nothing, and locks a table
- * only for one chunk at a time.
+ * Implements {@code follow --check}: compares every row with its record at a single LSN, whether or not the connector
+ * is running. It writes nothing, and locks a table only while reading one chunk.
  */
 public record FollowCheck(Source source, LedgerServer server, HashSecret secret, FollowProgress progress) {
 
-    /** Long enough for a running follower to notice a changed table. */
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    /**
+     * How long the check waits for a pending table comparison, a locked table or a stalled connector. It is long enough
+     * for a running connector to detect a changed table.
+     */
+    private static final Duration WAIT_TIMEOUT = Duration.ofSeconds(30);
 
-    /** @param named the tables to compare; empty for all */
+    /**
+     * Runs the check, retrying for a while if a table is locked or being altered.
+     *
+     * @param named the tables to compare; empty for all
+     */
     public CheckReport run(Set<TableName> named) throws IOException, SQLException {
-        for (Interval patience = new Interval(PATIENCE); ; progress.pause(500)) {
-            boolean last = patience.isDue();
-            StoreSnapshot moment = LedgerTables.fixedMoment(server);
-            Position position = position(moment);
+        for (Interval timeout = new Interval(WAIT_TIMEOUT); ; progress.pause(500)) {
+            boolean lastAttempt = timeout.isDue();
+            StoreSnapshot ledgerSnapshot = LedgerTables.fixedMoment(server);
+            Position position = position(ledgerSnapshot);
             source.requireHistory(source.identity(), position.state().identity(), position.lsn());
             source.requireSlot(source.name().inSource(), Long.MAX_VALUE);
             new Publication(source).requireSame(position.state().publication());
-            LedgerOverlay overlay = overlay(moment, position);
+            LedgerOverlay overlay = overlay(ledgerSnapshot, position);
             MigrationWatcher watcher = new MigrationWatcher(source, overlay, progress, false);
             watcher.readAll();
             List<TableName> wanted =
                     named.isEmpty() ? overlay.state().followed() : findFollowed(source, overlay.state(), named);
             boolean pending = overlay.state().select(FollowCheck::isBeingCompared).stream()
                     .anyMatch(wanted::contains);
-            if (!last && pending && source.isFollowerRunning()) {
+            if (!lastAttempt && pending && source.isFollowerRunning()) {
                 progress.warnOnce("waiting for the connector to compare a table");
                 continue;
             }
             CheckReport report = attempt(wanted);
             if (report != null) {
-                awaitFollower(report);
+                awaitConnector(report);
                 return report;
-            } else if (last) {
+            } else if (lastAttempt) {
                 throw new IOException(
                         "nothing was checked, because a table is locked or being altered. Try again later");
             }
@@ -89,30 +96,36 @@ public record FollowCheck(Source source, LedgerServer server, HashSecret secret,
         return table.doubt() != null && table.doubt().halt().isEmpty();
     }
 
-    private LedgerOverlay overlay(StoreSnapshot moment, Position position) throws IOException, SQLException {
+    private LedgerOverlay overlay(StoreSnapshot ledgerSnapshot, Position position) throws IOException, SQLException {
         FollowState state = position.state();
         state.followed().forEach(name -> state.table(name).choice().requireSecret(secret, name));
         return new LedgerOverlay(
-                server, moment, state.legacy() ? position.with(Takeover.convert(source, state)) : position);
+                server, ledgerSnapshot, state.legacy() ? position.with(Takeover.convert(source, state)) : position);
     }
 
-    /** Waits for the changes that were taken from the log, as long as a follower makes progress. */
-    private void awaitFollower(CheckReport report) throws IOException, SQLException {
-        Interval patience = new Interval(PATIENCE);
+    /**
+     * Waits until the connector has recorded the changes that the check read from the WAL. Gives up if the connector is
+     * not running, or makes no progress.
+     */
+    private void awaitConnector(CheckReport report) throws IOException, SQLException {
+        Interval timeout = new Interval(WAIT_TIMEOUT);
         for (Position seen = null; report.isBehind(); progress.pause(100)) {
             boolean running = source.isFollowerRunning();
             Position position = position(LedgerTables.fixedMoment(server));
             report.ledgerReached(position);
-            if (!running || (position.equals(seen) && patience.isDue())) {
+            if (!running || (position.equals(seen) && timeout.isDue())) {
                 return;
             } else if (!position.equals(seen)) {
-                patience.restart();
+                timeout.restart();
             }
             seen = position;
         }
     }
 
-    /** The ledger's names of tables that a user has named, perhaps by a new name that the follower has not seen yet. */
+    /**
+     * Resolves table names given by the user to the ledger names of captured tables. A name may be a new one that the
+     * connector has not seen yet.
+     */
     public static List<TableName> findFollowed(Source source, FollowState state, Collection<TableName> named)
             throws SQLException {
         Map<String, Long> oids = new SourceCatalog(source)
@@ -130,8 +143,8 @@ public record FollowCheck(Source source, LedgerServer server, HashSecret secret,
         return List.copyOf(found);
     }
 
-    private Position position(StoreSnapshot moment) throws IOException {
-        Position position = Position.read(moment, source.name().position());
+    private Position position(StoreSnapshot ledgerSnapshot) throws IOException {
+        Position position = Position.read(ledgerSnapshot, source.name().position());
         if (position == null || position.lsn() == 0) {
             throw new UsageException(
                     "no connector with the name '" + source.name().text() + "' has begun to copy into this ledger");
@@ -139,20 +152,24 @@ public record FollowCheck(Source source, LedgerServer server, HashSecret secret,
         return position;
     }
 
-    /** The order matters: the slot's copy is not after the ledger's position, which is not after the snapshot. */
+    /**
+     * Runs the check once, and returns null if a table was migrated meanwhile or stayed locked. It copies the slot,
+     * then reads the ledger's position, then takes the PostgreSQL snapshot. That order ensures that their LSNs do not
+     * decrease, so the copied slot has every change between position and snapshot.
+     */
     private @Nullable CheckReport attempt(List<TableName> wanted) throws IOException, SQLException {
         try (SqlSession replication = source.connectForReplication()) {
             String slot = Source.temporarySlotName();
             replication.execute("SELECT pg_copy_logical_replication_slot('"
                     + source.name().inSource() + "', '" + slot + "', true)");
-            StoreSnapshot moment = LedgerTables.fixedMoment(server);
-            Position position = position(moment);
+            StoreSnapshot ledgerSnapshot = LedgerTables.fixedMoment(server);
+            Position position = position(ledgerSnapshot);
             long slotLsn = source.requireSlot(slot, position.lsn());
-            LedgerOverlay overlay = overlay(moment, position);
+            LedgerOverlay overlay = overlay(ledgerSnapshot, position);
             MigrationWatcher watcher = new MigrationWatcher(source, overlay, progress, false);
             watcher.readAll();
-            // These definitions are from before the snapshot.
-            // If they still hold after the last chunk, the snapshot has them too.
+            // These definitions were read before the snapshot is taken. If they are unchanged after the last chunk,
+            // they also hold in the snapshot.
             Map<TableName, SourceTable> tables = new TreeMap<>();
             for (TableName name : overlay.state().followed()) {
                 SourceTable table = watcher.found(name);
@@ -194,7 +211,10 @@ public record FollowCheck(Source source, LedgerServer server, HashSecret secret,
         }
     }
 
-    /** The check would send such keys to BlockDB, and print them. */
+    /**
+     * Rejects a table whose key includes an excluded column, because the check would send the keys to BlockDB and print
+     * them.
+     */
     private void requireShowableKey(TableName name, SourceDefinition definition, TableState known) {
         if (known.choice()
                 .forRows(definition.numberedColumns(), definition.key(), secret)
@@ -206,7 +226,8 @@ public record FollowCheck(Source source, LedgerServer server, HashSecret secret,
     }
 
     /**
-     * Returns false if the table was migrated meanwhile, or stays locked. A rewritten one looks empty to the snapshot.
+     * Compares one table's rows with its records, and adds the outcomes to the report. Returns false if the table stays
+     * locked, or was migrated meanwhile: a rewritten table looks empty in the older snapshot.
      */
     private boolean compare(
             TableName name, SourceTable table, SourceSnapshot snapshot, LedgerOverlay overlay, CheckReport report)
@@ -215,7 +236,7 @@ public record FollowCheck(Source source, LedgerServer server, HashSecret secret,
         TableComparison comparison = new TableComparison(overlay, name, state.events(), false);
         ChunkReader reader = new ChunkReader(source, secret, snapshot.name());
         KeySet present = new KeySet();
-        Interval patience = new Interval(PATIENCE);
+        Interval timeout = new Interval(WAIT_TIMEOUT);
         long done = 0;
         for (ChunkReader.Chunk chunk = null; chunk == null || !chunk.last(); ) {
             chunk = reader.read(table, state.choice());
@@ -228,7 +249,7 @@ public record FollowCheck(Source source, LedgerServer server, HashSecret secret,
                     || !now.name().equals(table.name())) {
                 return false;
             } else if (chunk == null) {
-                if (patience.isDue()) {
+                if (timeout.isDue()) {
                     return false;
                 }
                 progress.pause(300);
@@ -240,7 +261,7 @@ public record FollowCheck(Source source, LedgerServer server, HashSecret secret,
             }
             comparison.compare(chunk.format(), rows, (outcome, key, value, stored) -> report.add(outcome, key));
             reader.pass(chunk);
-            patience.restart();
+            timeout.restart();
             done += rows.size();
             progress.showComparing(source, name, done, table.estimate());
         }

@@ -41,13 +41,19 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** How a follower is doing, as PostgreSQL and the ledger show it. It writes nothing, and reads no row. */
+/**
+ * Implements {@code follow --status}: reports a connector's health and replication lag from PostgreSQL's catalog and
+ * the ledger. It writes nothing, and reads no captured table.
+ */
 public final class FollowStatus implements Report {
 
-    /** How long it looks for the oldest change that waits. */
+    /** The time limit for finding the oldest unrecorded change in the WAL. */
     private static final Duration PEEK_TIME = Duration.ofSeconds(5);
 
-    /** A follower that is further behind is not in order. The alert has the same limit. */
+    /**
+     * The replication lag above which the connector is reported as unhealthy. The Prometheus alert has the same
+     * threshold.
+     */
     private static final long LAG_SECONDS_MAX = 300;
 
     private final ConnectorName name;
@@ -61,16 +67,16 @@ public final class FollowStatus implements Report {
     /** The age of the oldest change that the ledger lacks; 0 if it lacks none, and null if that is unknown. */
     private final @Nullable Long lagSeconds;
 
-    /** What stops the follower, one of its comparisons or a trigger until a person acts. */
+    /** The problems that block the connector, a table comparison or an author trigger until an operator intervenes. */
     private final List<String> problems = new ArrayList<>();
 
     private final SchemaTables.Unfollowed unfollowed;
 
     public FollowStatus(Source source, LedgerServer server) throws IOException, SQLException {
         name = source.name();
-        StoreSnapshot moment = LedgerTables.fixedMoment(server);
-        Position stored = Position.read(moment, name.position());
-        Entry entry = moment.get(name.position(), Position.KEY.getBytes(UTF_8), EntryDetail.PLACE);
+        StoreSnapshot snapshot = LedgerTables.fixedMoment(server);
+        Position stored = Position.read(snapshot, name.position());
+        Entry entry = snapshot.get(name.position(), Position.KEY.getBytes(UTF_8), EntryDetail.PLACE);
         if (stored == null || entry == null) {
             throw new UsageException("no connector with the name '" + name.text() + "' has written to this ledger");
         }
@@ -88,7 +94,7 @@ public final class FollowStatus implements Report {
         } else if (hasLog) {
             noteGaps(source);
         }
-        lagSeconds = hasLog ? peek(source, end) : null;
+        lagSeconds = hasLog ? measureLagSeconds(source, end) : null;
         for (TableName table : state.doubted()) {
             Doubt doubt = state.table(table).doubt();
             if (doubt != null && !doubt.halt().isEmpty()) {
@@ -101,9 +107,10 @@ public final class FollowStatus implements Report {
         unfollowed = new SchemaTables(source).survey(state);
     }
 
-    /** Why the slot does not continue the ledger; null if it does. */
+    /** Returns why the replication slot cannot resume at the ledger's position, or null if it can. */
     private @Nullable FollowException findLostLog(Source source, LedgerServer server) throws IOException, SQLException {
-        // A running follower moves both. Its slot is never ahead of a position that was read after it.
+        // A running connector advances both slot and position. Reread the position, because the slot is never ahead of
+        // a position read after it.
         Position later = Position.read(LedgerTables.fixedMoment(server), name.position());
         try {
             source.requireHistory(source.identity(), position.state().identity(), position.lsn());
@@ -118,7 +125,7 @@ public final class FollowStatus implements Report {
         }
     }
 
-    /** Adds a problem for each gap that the catalog shows. */
+    /** Adds a problem for each recording gap that a change of the publication has caused. */
     private void noteGaps(Source source) throws IOException, SQLException {
         MigrationWatcher.findGaps(state, state.followed(), new SourceCatalog(source).read(state.oids(state.followed())))
                 .values()
@@ -128,10 +135,11 @@ public final class FollowStatus implements Report {
     }
 
     /**
-     * Reads a copy of the slot up to the first change that the ledger lacks. Bytes alone do not tell whether one waits,
-     * because the log also has other tables and databases.
+     * Returns the age in seconds of the oldest change that the ledger lacks: 0 if there is none before the LSN
+     * {@code end}, and null if unknown. It streams from a temporary copy of the slot. The lag in bytes cannot show
+     * whether a change is pending, because the WAL also covers other tables and databases.
      */
-    private @Nullable Long peek(Source source, long end) throws IOException, SQLException {
+    private @Nullable Long measureLagSeconds(Source source, long end) throws IOException, SQLException {
         long now = Long.parseLong(source.sql().value("SELECT (extract(epoch FROM now()) * 1000000)::int8"));
         String copy = Source.temporarySlotName();
         try (SqlSession replication = source.connectForReplication()) {
@@ -139,7 +147,7 @@ public final class FollowStatus implements Report {
                     "SELECT pg_copy_logical_replication_slot('" + name.inSource() + "', '" + copy + "', true)");
             try (ChangeStream stream = new ChangeStream(replication, copy, name)) {
                 LogMessage.Begin begin = Position.NO_TRANSACTION;
-                for (Interval patience = new Interval(PEEK_TIME); !patience.isDue(); ) {
+                for (Interval timeout = new Interval(PEEK_TIME); !timeout.isDue(); ) {
                     LogMessage message = stream.poll(100);
                     if (message instanceof LogMessage.Begin next) {
                         begin = next;
@@ -154,7 +162,8 @@ public final class FollowStatus implements Report {
                 return null;
             }
         } catch (SQLException e) {
-            // No slot or connection is spare, or the slot is just moving. The rest of the status is still worth having.
+            // No replication slot or connection is free, or the slot is advancing right now. Report the rest of the
+            // status without the lag.
             if (String.valueOf(e.getSQLState()).matches("5[35]...")) {
                 return null;
             }
@@ -162,7 +171,7 @@ public final class FollowStatus implements Report {
         }
     }
 
-    /** Whether it runs, keeps pace, and needs nobody. */
+    /** Returns whether the connector is running, is keeping up, and needs no intervention. */
     @Override
     public boolean passed() {
         return running
@@ -175,13 +184,18 @@ public final class FollowStatus implements Report {
         return lagSeconds != null && lagSeconds > LAG_SECONDS_MAX;
     }
 
-    /** @param released whether to name each cause as the ledger and the JSON do */
-    private List<String> doubts(boolean released) {
+    /**
+     * Returns one line for each table in doubt, with the cause.
+     *
+     * @param storedWording whether to word each cause as the ledger and the JSON output do: "first copy" instead of
+     *     "initial load"
+     */
+    private List<String> doubts(boolean storedWording) {
         List<String> doubts = new ArrayList<>();
         state.tables().forEach((table, known) -> {
             Doubt doubt = known.doubt();
             if (doubt != null) {
-                boolean loading = !released && doubt.cause() == Doubt.Cause.COPY;
+                boolean loading = !storedWording && doubt.cause() == Doubt.Cause.COPY;
                 doubts.add(table + ": " + (loading ? "initial load" : doubt.cause().text)
                         + (doubt.since() == 0 ? "" : ", after " + TimeText.of(doubt.since())));
             }

@@ -7,8 +7,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries a choice of columns over to a restored or rebuilt table. That table has its own numbers, so only names
- * connect the two. A rename that the follower has not seen breaks this connection, and the binding is then in doubt.
+ * Carries a column selection over to a restored or rebuilt table. The new table has its own column numbers
+ * ({@code attnum}), so columns can be matched only by name. A rename that the connector has not seen breaks that match,
+ * and this class also looks for signs of one.
  */
 public final class ColumnBinding {
 
@@ -18,7 +19,9 @@ public final class ColumnBinding {
     private final ColumnChoice bound;
 
     /**
-     * @param before the last known columns of the table for which the choice was made
+     * Binds a selection to the columns of a new table.
+     *
+     * @param before the last known columns of the table for which the selection was made
      * @param after the columns of the new table
      */
     public ColumnBinding(ColumnChoice choice, List<SourceColumn> before, List<SourceColumn> after) {
@@ -35,23 +38,26 @@ public final class ColumnBinding {
     }
 
     private Columns bind(Columns chosen) {
-        // A list keeps the operator's names, so only the number leads to the last name of a renamed column.
+        // A --columns list keeps the names that the operator gave, so look up a renamed column's last name by its
+        // number.
         List<String> last = names(before, column -> chosen.has(column.number(), column.name()));
         Columns found = Columns.NONE.plus(
                 after, column -> last.contains(column.name()) || chosen.names().contains(column.name()));
         return new Columns(chosen.names(), found.numbers());
     }
 
-    /** The choice for the new table. */
+    /** Returns the column selection with the new table's column numbers. */
     public ColumnChoice choice() {
         return bound;
     }
 
     /**
-     * Why the new table may have a chosen column under another name; null if nothing suggests that.
+     * Returns why the new table may have an excluded or listed column under another name, or null if nothing suggests
+     * that.
      *
-     * @param formerKey the key of the former table. A key that is left out is hashed under any name
-     * @param key that of the new one
+     * @param formerKey the former table's key columns. They are ignored, because an excluded key is hashed whatever its
+     *     name
+     * @param key the new table's key columns
      */
     public @Nullable String doubtAboutNames(List<String> formerKey, List<String> key) {
         if (!former.listed().names().isEmpty()) {
@@ -67,7 +73,8 @@ public final class ColumnBinding {
         if (kept.size() < hidden.size()) {
             return mayBeRenamed(without(hidden, kept), "left out");
         }
-        // A migration often renames a column, and appends a new one under the old name.
+        // Check for a new name at an excluded column's position: migrations often rename a column, and append a new one
+        // under the old name.
         for (int i = 0; i < Math.min(before.size(), after.size()); i++) {
             SourceColumn column = after.get(i);
             if (former.hides(before.get(i)) && isNew(column) && !bound.hides(column) && !key.contains(column.name())) {
@@ -78,8 +85,8 @@ public final class ColumnBinding {
     }
 
     /**
-     * Why a column that is left out may have taken the name of another; null if nothing suggests that. This holds only
-     * for a restored table, because a restore keeps the order of the columns.
+     * Returns why an excluded column may have taken another column's name, judging by the column order, or null if
+     * nothing suggests that. This is meaningful only for a restored table, because a restore keeps the order.
      */
     public @Nullable String doubtAboutOrder() {
         boolean same = true;
@@ -96,18 +103,22 @@ public final class ColumnBinding {
         return null;
     }
 
-    /** The columns that a choice for the new table leaves out, although the former table may have recorded them. */
+    /**
+     * Returns the new table's columns that the selection {@code next} excludes, although they may have been recorded in
+     * the former table.
+     */
     public List<String> possiblyLostBy(ColumnChoice next) {
         List<String> recorded = names(before, column -> !former.hides(column));
         if (names(after, column -> !next.hides(column)).containsAll(recorded)) {
             return List.of();
         }
-        return names(after, column -> next.hides(column) && (recorded.contains(column.name()) || !keepsPlace(column)));
+        return names(
+                after, column -> next.hides(column) && (recorded.contains(column.name()) || !keepsPosition(column)));
     }
 
-    private boolean keepsPlace(SourceColumn column) {
-        int place = after.indexOf(column);
-        return place < before.size() && before.get(place).name().equals(column.name());
+    private boolean keepsPosition(SourceColumn column) {
+        int position = after.indexOf(column);
+        return position < before.size() && before.get(position).name().equals(column.name());
     }
 
     private boolean isNew(SourceColumn column) {

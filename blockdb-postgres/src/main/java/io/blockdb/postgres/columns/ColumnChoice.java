@@ -20,19 +20,21 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which columns of a table the ledger gets, and whether its keys are hashed. It is stored with the table's state, so a
- * start without options leaks nothing.
+ * A table's column selection: which columns are recorded in the ledger, and whether its keys are hashed. It is stored
+ * with the table's state, so a restart without options leaks nothing.
  *
- * <p>A column is known by its name and by its number, and either one excludes it. The number follows a rename. The name
- * catches a column that is dropped and added again. Numbers hold only within one table: {@link ColumnBinding} carries a
- * choice over to a restored or rebuilt one.
+ * <p>A column is identified by both name and number ({@code attnum}), and a match of either excludes it. The number
+ * survives a rename, and the name catches a column that is dropped and added again. Numbers are valid only within one
+ * table: {@link ColumnBinding} carries a selection over to a restored or rebuilt table.
  *
- * @param revision rises whenever the choice changes
- * @param excluded the columns that are left out
- * @param listed the columns of {@code --columns}. If it has names, all other columns are left out too
- * @param secretId identifies the secret that hashes the keys; empty if they are plain
- * @param settledNumbers the columns at some time before every change that the follower has yet to read
- * @param undecided those of the excluded columns that the follower has left out by itself, until an operator chooses
+ * @param revision incremented whenever the selection changes; 0 for the default of recording everything
+ * @param excluded the columns that are not recorded
+ * @param listed the columns of {@code --columns}. If there are any, all other columns are excluded too
+ * @param secretId the fingerprint of the secret that hashes the keys; empty if they are not hashed
+ * @param settledNumbers the table's column numbers at some time before every change that the connector has yet to read;
+ *     empty if unknown
+ * @param undecided the excluded columns that the connector excluded by itself as possible secrets, pending an
+ *     operator's decision
  */
 public record ColumnChoice(
         long revision,
@@ -44,7 +46,7 @@ public record ColumnChoice(
 
     public static final ColumnChoice ALL = new ColumnChoice(0, Columns.NONE, Columns.NONE, "", Set.of(), Columns.NONE);
 
-    /** Some columns, by name and by number. */
+    /** A set of columns. A column belongs to it if either its name or its number ({@code attnum}) is listed. */
     public record Columns(Set<String> names, Set<Integer> numbers) {
 
         static final Columns NONE = new Columns(Set.of(), Set.of());
@@ -80,7 +82,7 @@ public record ColumnChoice(
         }
     }
 
-    /** Whether nothing was ever left out. */
+    /** Returns whether this is the default selection, which has never excluded a column or hashed a key. */
     public boolean isAll() {
         return revision == 0;
     }
@@ -89,7 +91,10 @@ public record ColumnChoice(
         return !secretId.isEmpty();
     }
 
-    /** Whether both have the same decisions. If not, the records must be compared. */
+    /**
+     * Returns whether two versions of a table's selection have the same revision, and so exclude the same columns. If
+     * not, the table needs a comparison.
+     */
     public boolean hidesSameAs(ColumnChoice other) {
         return revision == other.revision;
     }
@@ -102,9 +107,13 @@ public record ColumnChoice(
         return excluded.has(number, name) || (!listed.names().isEmpty() && !listed.has(number, name));
     }
 
-    /** Remembers the present names and numbers of the chosen columns. */
+    /**
+     * Returns this selection extended with the current names and numbers of its columns, so that it keeps matching them
+     * after renames.
+     */
     public ColumnChoice learn(List<SourceColumn> columns) {
-        // The listed names stay as the operator gave them, so that the same option is recognised at the next start.
+        // Listed columns gain only numbers. Their names stay as the operator gave them, so that the same --columns
+        // option is recognised at the next start.
         Columns found = listed.plus(columns, column -> listed.names().contains(column.name()));
         return new ColumnChoice(
                 revision,
@@ -115,20 +124,27 @@ public record ColumnChoice(
                 undecided.plus(columns, this::isUndecided));
     }
 
-    /** Says that no change is left to read from before the table had these columns. */
+    /**
+     * Returns this selection with {@code columns} as its {@link #settledNumbers}. No unread change may predate the time
+     * at which the table had these columns.
+     */
     public ColumnChoice settled(List<SourceColumn> columns) {
         return isAll() ? this : new ColumnChoice(revision, excluded, listed, secretId, numbers(columns), undecided);
     }
 
     /**
-     * Forgets the numbers that the table has not given out yet. They would apply to whichever columns are added next.
+     * Returns this selection without the column numbers above {@code lastNumber}. The table has not assigned those yet,
+     * so they would match whichever columns are added next.
      */
     public ColumnChoice upTo(int lastNumber) {
         return new ColumnChoice(
                 revision, excluded.upTo(lastNumber), listed.upTo(lastNumber), secretId, settledNumbers, undecided);
     }
 
-    /** Says how the recorded columns differ from the list by more than renames; null if they do not. */
+    /**
+     * Describes how the recorded columns differ from the {@code --columns} list, ignoring renames. Returns null if they
+     * do not differ, or there is no list.
+     */
     public @Nullable String differenceFromList(List<SourceColumn> columns) {
         long found = columns.stream()
                 .filter(column -> !hides(column) || listed.names().contains(column.name()))
@@ -149,7 +165,7 @@ public record ColumnChoice(
                         : ", but the table lacks some of them, and the ledger does not get " + unnamed);
     }
 
-    /** Also leaves out the columns with these names. */
+    /** Returns a selection that also excludes the columns with these names. */
     ColumnChoice excluding(Collection<String> names, List<SourceColumn> columns) {
         Columns more = excluded.plus(columns, column -> names.contains(column.name()));
         return excluded.names().containsAll(names)
@@ -157,18 +173,21 @@ public record ColumnChoice(
                 : new ColumnChoice(revision + 1, more, listed, secretId, settledNumbers, undecided);
     }
 
-    /** Leaves out the columns with these names until an operator chooses. */
+    /**
+     * Returns a selection that excludes the columns with these names until an operator decides whether to record them.
+     */
     public ColumnChoice awaitingDecision(Collection<String> names, List<SourceColumn> columns) {
         return excluding(names, columns)
                 .withUndecided(undecided.plus(columns, column -> names.contains(column.name())));
     }
 
     /**
-     * The recorded columns that an undecided column of the log may have become by a rename.
+     * Returns the recorded columns that could be an undecided, secret-looking column of the WAL's rows under a new
+     * name.
      *
-     * @param definition the columns at a time after the rows
-     * @param lastNumber the highest number that was given out by then
-     * @param names the columns of the rows
+     * @param definition the table's columns at a time after the rows were written
+     * @param lastNumber the highest column number assigned by that time
+     * @param names the column names of the rows in the WAL
      */
     public List<SourceColumn> possiblyRenamedFromUndecided(
             List<SourceColumn> definition, int lastNumber, List<String> names) {
@@ -186,7 +205,10 @@ public record ColumnChoice(
                 .toList();
     }
 
-    /** Says that an operator wants these columns left out. No record changes by that, so the revision stays. */
+    /**
+     * Returns a selection in which these columns are no longer undecided, because an operator has confirmed their
+     * exclusion. No record changes, so the revision stays the same.
+     */
     ColumnChoice confirming(Collection<String> names, List<SourceColumn> columns) {
         return withUndecided(undecided.minus(
                 columns.stream().filter(column -> names.contains(column.name())).toList()));
@@ -200,12 +222,17 @@ public record ColumnChoice(
         return undecided.has(column.number(), column.name()) && hides(column);
     }
 
-    /** Whether a future column goes into the ledger. */
+    /**
+     * Returns whether columns added in future are recorded, which is the case unless there is a {@code --columns} list.
+     */
     public boolean takesNewColumns() {
         return listed.names().isEmpty();
     }
 
-    /** Leaves out all but these columns. Only a name that is new in the list ends an exclusion. */
+    /**
+     * Returns a selection that records only the named columns. An excluded column is reinstated only if its name is new
+     * in the list.
+     */
     ColumnChoice listing(Set<String> names, List<SourceColumn> columns) {
         if (names.equals(listed.names())) {
             return this;
@@ -216,7 +243,7 @@ public record ColumnChoice(
                 .toList();
         return new ColumnChoice(
                 revision + 1,
-                // No rename may turn one of the others into a listed column.
+                // Exclude all other columns explicitly, so that renaming one to a listed name does not get it recorded.
                 excluded.minus(added).plus(columns, column -> !names.contains(column.name())),
                 Columns.NONE.plus(columns, column -> names.contains(column.name())),
                 secretId,
@@ -229,9 +256,9 @@ public record ColumnChoice(
     }
 
     /**
-     * Throws unless the keys are plain, or this is their secret. Another one would give every row a second record.
+     * Throws if the keys are hashed with a different secret than this one, which would give every row a second record.
      *
-     * @param table for the message
+     * @param table the table's name, for the error message
      */
     public void requireSecret(HashSecret secret, Object table) {
         if (hashesKeys() && !secretId.equals(secret.id())) {
@@ -241,7 +268,7 @@ public record ColumnChoice(
         }
     }
 
-    /** The filter for rows that a query has read. */
+    /** Returns the column filter for rows that a query has read, whose column numbers are known. */
     public ColumnFilter forRows(List<SourceColumn> columns, List<String> keyColumns, HashSecret secret) {
         BitSet hidden = new BitSet();
         for (int i = 0; i < columns.size(); i++) {
@@ -251,12 +278,14 @@ public record ColumnChoice(
     }
 
     /**
-     * The filter for rows of the log. The log gives only names, and these may be from between two renames that nobody
-     * saw. So it works out which numbers each position can have, and shows a position only if none of them is hidden.
+     * Returns the column filter for rows from the WAL. pgoutput gives only column names, which may date from between
+     * two unobserved renames. So this computes the column numbers that each position in the row can have, and records a
+     * position only if none of them is excluded.
      *
-     * @param definition the columns at a time after the rows. For a dropped table, the last ones that are known
-     * @param lastNumber the highest number that was given out by then; -1 for a dropped table
-     * @param names the columns of the rows
+     * @param definition the table's columns at a time after the rows were written. For a dropped table, the last known
+     *     columns
+     * @param lastNumber the highest column number assigned by that time; -1 for a dropped table
+     * @param names the column names of the rows in the WAL
      */
     public ColumnFilter forLog(
             List<SourceColumn> definition,
@@ -270,7 +299,8 @@ public record ColumnChoice(
         Set<Integer> survivors = numbers(definition);
         int last = lastNumber;
         if (lastNumber < 0) {
-            // Nobody saw the table's end. If the names still agree, we trust them. Otherwise only the key has survived.
+            // The table was dropped, so its final columns are unknown. If the rows begin with the known names, trust
+            // those. Otherwise assume only that the key columns survived.
             last = Stream.concat(survivors.stream(), settledNumbers.stream()).reduce(0, Math::max) + names.size();
             List<String> known = definition.stream().map(SourceColumn::name).toList();
             if (Collections.indexOfSubList(names, known) != 0) {
@@ -287,7 +317,8 @@ public record ColumnChoice(
                 (hides(number, names.get(position)) ? hidden : shown).set(position);
             }
         }
-        // A position without any number contradicts the catalog, so it is not shown either.
+        // A position is obscured if it could be either an excluded or a recorded column. So is one that no column
+        // number fits, which contradicts the catalog.
         BitSet obscured = new BitSet();
         for (int i = 0; i < names.size(); i++) {
             obscured.set(i, hidden.get(i) == shown.get(i));

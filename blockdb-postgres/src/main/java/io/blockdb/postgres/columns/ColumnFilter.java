@@ -2,7 +2,10 @@ package io.blockdb.postgres.columns;
 
 import java.util.BitSet;
 
-/** What may reach the ledger of rows that have one list of columns. It holds for old rows as for new ones. */
+/**
+ * A column selection resolved for one row layout: which positions are omitted or recorded as unknown, and whether the
+ * key is hashed. It applies to both the old and the new row of a change.
+ */
 public final class ColumnFilter {
 
     public static final ColumnFilter NONE = new ColumnFilter(new BitSet(), new BitSet(), HashSecret.NONE, false);
@@ -19,24 +22,25 @@ public final class ColumnFilter {
         this.exposesKey = exposesKey;
     }
 
-    /** Whether the column at a position is left out. Its record has no such member. */
+    /** Returns whether the column at a position is excluded, so that the record has no field for it. */
     public boolean omits(int position) {
         return omitted.get(position);
     }
 
     /**
-     * Whether the column at a position may be one that is left out. Its value is unknown until a comparison reads it.
+     * Returns whether the column at a position might be an excluded one. Its value is then recorded as unknown until a
+     * table comparison reads it.
      */
     public boolean obscures(int position) {
         return obscured.get(position);
     }
 
-    /** The key of a record, from the text of the row's key. */
+    /** Returns the record key for the text of a row's key: the text itself, or its HMAC if keys are hashed. */
     public String key(String text) {
         return secret == HashSecret.NONE ? text : secret.hash(text);
     }
 
-    /** Whether keys would show a column that is left out. Then nothing of the rows may be written. */
+    /** Returns whether record keys could reveal an excluded column. If so, nothing of the rows may be written. */
     public boolean exposesKey() {
         return exposesKey;
     }

@@ -4,27 +4,33 @@ import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
- * Where a column can be in a row of the log, given the table's columns at an earlier and at a later time.
+ * Computes the positions that a column can have in a row from the WAL, given the table's column numbers
+ * ({@code attnum}) at an earlier and a later time.
  *
- * <p>A row has its columns in the order of their numbers. Numbers are given out in rising order, and a dropped one
- * never returns. So a row with some column also has each lower one that survives until the later time. Only a column
- * that was dropped in between may or may not be there, and so shifts the others.
+ * <p>A row's columns are ordered by number. PostgreSQL assigns numbers in increasing order, and never reuses a dropped
+ * one. A row that has some column therefore also has every lower-numbered column that survives until the later time.
+ * Only a column that was dropped in between may or may not be present, and so shifts the others.
  */
 final class ColumnPositions {
 
-    /** For each number, how many columns up to it are in every row that has a higher one. */
+    /**
+     * For each column number, how many columns up to and including it are certain to be in a row that has a
+     * higher-numbered column.
+     */
     private final int[] sure;
 
-    /** For each number, how many columns up to it can be in a row. */
+    /** For each column number, how many columns up to and including it can be in a row. */
     private final int[] possible;
 
     private final int lastEarlier;
     private final int width;
 
     /**
-     * @param earlier the numbers at the earlier time; empty if they are unknown
-     * @param later the numbers at the later time
-     * @param last the highest number that was given out by then
+     * Prepares the computation for rows of one width.
+     *
+     * @param earlier the table's column numbers at a time before the row; empty if they are unknown
+     * @param later the table's column numbers at a time after the row
+     * @param last the highest column number assigned by the later time
      * @param width how many columns the row has
      */
     ColumnPositions(Set<Integer> earlier, Set<Integer> later, int last, int width) {
@@ -33,14 +39,18 @@ final class ColumnPositions {
         sure = new int[last + 1];
         possible = new int[last + 1];
         for (int number = 1; number <= last; number++) {
-            // A column that only the later time has below lastEarlier was generated, and has joined the log in between.
+            // A column below lastEarlier that only the later set has is a formerly generated column, which the WAL has
+            // included since some time in between.
             boolean open = earlier.contains(number) || number > lastEarlier;
             sure[number] = sure[number - 1] + (open && later.contains(number) ? 1 : 0);
             possible[number] = possible[number - 1] + (open || later.contains(number) ? 1 : 0);
         }
     }
 
-    /** The positions that the column with a number can have, counted from 0. */
+    /**
+     * Returns the zero-based positions that the column with this number can have in the row, or none if it cannot be
+     * present.
+     */
     int[] of(int number) {
         if (possible[number] == possible[number - 1]) {
             return new int[0];

@@ -16,13 +16,14 @@ import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The secret of {@code --hash-key}. Without one, anybody could hash guessed keys and look for them in the ledger.
+ * The HMAC-SHA256 key with which {@code --hash-key} hashes record keys. With an unkeyed hash, anybody could hash
+ * guessed keys and look them up in the ledger.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class HashSecret {
 
-    /** The command names no secret. */
+    /** Stands for the absence of a secret, when the command has no {@code --secret-file}. */
     public static final HashSecret NONE = new HashSecret(null);
 
     static final String HOW_TO_CREATE = "Create one with: (umask 077; openssl rand -hex 32 > FILE)";
@@ -37,7 +38,9 @@ public final class HashSecret {
         this.mac = mac;
     }
 
-    /** Reads a file. Line ends at its end do not count, because editors and shells add and remove them. */
+    /**
+     * Reads the secret from a file. Trailing line breaks are ignored, because editors and shells add and remove them.
+     */
     public static HashSecret read(Path file) throws IOException {
         byte[] bytes;
         try (InputStream in = Files.newInputStream(file)) {
@@ -63,7 +66,10 @@ public final class HashSecret {
         }
     }
 
-    /** What the ledger keeps to recognise the secret. No key has this hash, because no text of PostgreSQL has a NUL. */
+    /**
+     * Returns the fingerprint by which the ledger recognises the secret, or an empty string for {@link #NONE}. It is
+     * the hash of a string with a NUL, which PostgreSQL text cannot contain, so it reveals no key's hash.
+     */
     String id() {
         return mac == null ? "" : hash("\0id").substring(0, 16);
     }

@@ -3,12 +3,17 @@ package io.blockdb.postgres.columns;
 import io.blockdb.client.rows.SecretNames;
 import java.util.List;
 
-/** Finds the columns that a choice records although their names suggest a secret. */
+/** Finds the columns that a column selection would record although their names suggest a secret. */
 public final class SecretColumns {
 
     private SecretColumns() {}
 
-    /** @param serial whether the key has only integers, which are too easy to guess for a secret */
+    /**
+     * Returns the names of a table's recorded columns that may hold secrets. Unless keys are hashed, a key column also
+     * counts if the table's name suggests secret keys.
+     *
+     * @param serial whether all key columns are integers, which are too easy to guess to be a secret
+     */
     public static List<String> in(
             String table, List<SourceColumn> columns, List<String> key, boolean serial, ColumnChoice choice) {
         boolean secretKey = !serial && SecretNames.suggestsSecretKey(table);

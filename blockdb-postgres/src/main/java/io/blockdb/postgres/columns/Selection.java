@@ -10,10 +10,11 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * The tables and columns that a command asks for. The options add to what the ledger remembers, so the same options
- * change nothing at the next start, even after their tables and columns were renamed or dropped.
+ * The tables and columns that one {@code follow} command requests. Its options add to the selection stored in the
+ * ledger, so repeating them at the next start changes nothing, even after their tables and columns were renamed or
+ * dropped.
  *
- * @param named for each table of {@code --table} and {@code --events}, whether it is an outbox
+ * @param named the tables of {@code --table} and {@code --events}, each mapped to whether it is an outbox
  * @param excluded the columns of {@code --exclude}
  * @param listed the columns of {@code --columns}
  * @param hashed the tables of {@code --hash-key}
@@ -27,12 +28,12 @@ public record Selection(
         Set<FollowOption> options,
         HashSecret secret) {
 
-    /** Asks for nothing new. */
+    /** Returns a selection that adds no tables, columns or options to the stored ones. */
     public static Selection of(HashSecret secret) {
         return new Selection(Map.of(), Set.of(), Map.of(), Map.of(), Set.of(), Set.of(), secret);
     }
 
-    /** The tables for which the command chooses columns. */
+    /** Returns the tables named in {@code --exclude}, {@code --columns} or {@code --hash-key}. */
     public Set<TableName> chosen() {
         Set<TableName> tables = new TreeSet<>(hashed);
         tables.addAll(excluded.keySet());
@@ -40,7 +41,10 @@ public record Selection(
         return tables;
     }
 
-    /** The columns that {@code --exclude} names for a table of PostgreSQL, whose name need not be valid in BlockDB. */
+    /**
+     * Returns the columns that {@code --exclude} names for a PostgreSQL table, whose name need not be a valid BlockDB
+     * table name.
+     */
     public Set<String> excludedOf(String table) {
         return excluded.entrySet().stream()
                 .filter(entry -> entry.getKey().toString().equals(table))
@@ -50,12 +54,13 @@ public record Selection(
     }
 
     /**
-     * Adds the options for one table to its stored choice.
+     * Applies the command's column options for one table to its stored column selection, and returns the result.
      *
      * @param table one of {@link #chosen}
-     * @param columns those that it has now
-     * @param copied whether the ledger has had records of it
-     * @throws UsageException if a column does not exist, because a mistyped name would leave the real column in
+     * @param columns the table's current columns
+     * @param copied whether the ledger has ever had records of the table
+     * @throws UsageException if a named column does not exist, because a mistyped name would leave the real column
+     *     recorded
      */
     public ColumnChoice choose(
             TableName table, ColumnChoice stored, List<SourceColumn> columns, List<String> key, boolean copied) {

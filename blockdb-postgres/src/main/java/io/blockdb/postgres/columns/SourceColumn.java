@@ -1,12 +1,15 @@
 package io.blockdb.postgres.columns;
 
 /**
- * A column that PostgreSQL's log has.
+ * A column of a PostgreSQL table, among those that logical replication sends.
  *
- * @param number its {@code attnum}. A rename keeps it, a new column gets a higher one, and none is used twice
+ * @param number the column's {@code attnum}. A rename keeps it, a new column gets a higher one, and none is reused
  */
 public record SourceColumn(int number, String name) {
 
-    /** For a column that only another table has. It is known by its name alone. */
+    /**
+     * The number of a column that is known only by name, because the table's definition does not have it. It may belong
+     * to a replacement table.
+     */
     public static final int NO_NUMBER = 0;
 }

@@ -27,23 +27,29 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings the tables in doubt past their cuts, and then compares one after the other, between the stream's transactions.
+ * Schedules the comparisons of the tables <i>in doubt</i>, whose records may differ from PostgreSQL's rows. It first
+ * establishes each table's cut-off LSN (its <i>cut</i>), and then compares one table at a time, between the stream's
+ * transactions.
  *
- * <p>Neither publishing a table nor renaming a label waits for the transactions that are writing to it. Their earlier
- * changes are missing from the log, or have the old label. So a table's cut is the first watermark after these writers
- * have ended.
+ * <p>Neither publishing a table nor renaming an enum label waits for the transactions that are writing to the table.
+ * Their earlier changes are missing from the stream, or have the old label. A table's cut-off is therefore the first
+ * WAL marker after these transactions have ended. The code calls such a marker a <i>watermark</i> (see
+ * {@link #emitWatermark}).
  *
- * <p>Each step waits until the stream has passed a watermark. So the stream comes first, and a comparison never adds
- * more than one step to the lag. A table that is locked or halted holds up no other.
+ * <p>Each step waits until the stream has passed the previous step's marker. The stream therefore has priority, and a
+ * comparison never adds more than one step to the replication lag. A locked or halted table delays no other.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class Comparisons {
 
     private static final Duration WRITERS_PERIOD = Duration.ofMillis(50);
     private static final Duration BLOCKED_PAUSE = Duration.ofMillis(300);
 
-    /** A halted comparison may have read its whole table in vain. A new cause of doubt or a restart ends the pause. */
+    /**
+     * How long a halted comparison waits before it is retried. This is long, because each attempt may read the whole
+     * table in vain. A new cause of doubt or a restart ends the wait.
+     */
     private static final Duration HALTED_PAUSE = Duration.ofMinutes(5);
 
     private final Source source;
@@ -53,16 +59,22 @@ public final class Comparisons {
     private final FollowProgress progress;
     private final Map<TableName, Job> jobs = new HashMap<>();
     private final Interval writersPeriod = new Interval(WRITERS_PERIOD);
-    private final Interval patience = new Interval(Duration.ofSeconds(2));
+    private final Interval writersWarningPeriod = new Interval(Duration.ofSeconds(2));
 
-    /** The table that has the next step. Only that one may hold a chunk. */
+    /** The table being compared, which gets the next step, or null. No other table may have a chunk in memory. */
     private @Nullable TableName current;
 
-    /** The last watermark, or 0 if the last step had nothing to do. */
-    private long watermark;
+    /**
+     * The LSN of the last WAL marker, which the stream must pass before the next step. 0 if the last step had nothing
+     * to do.
+     */
+    private long markerLsn;
 
-    /** The state when it was emitted. Changes after the watermark have at least the columns of these definitions. */
-    private FollowState beforeWatermark;
+    /**
+     * The connector's state when the last WAL marker was emitted. Changes after the marker have at least the columns of
+     * this state's table definitions.
+     */
+    private FollowState stateAtMarker;
 
     private static final class Job {
         TableRepair repair;
@@ -85,13 +97,13 @@ public final class Comparisons {
         this.writer = writer;
         this.secret = secret;
         this.progress = progress;
-        beforeWatermark = writer.state();
+        stateAtMarker = writer.state();
     }
 
     /**
-     * Commits a message into the log, and returns an LSN after it. Once the stream is there, it has delivered each
-     * transaction that a query could see before, also one that was committed asynchronously. Unlike a new slot, this
-     * waits for nobody.
+     * Commits an empty logical decoding message as a marker in the WAL, and returns an LSN after it. Once the stream
+     * reaches that LSN, it has delivered every transaction that was visible before this call, even an asynchronously
+     * committed one. Unlike creating a slot, this waits for no open transaction.
      */
     public static long emitWatermark(Source source) throws SQLException {
         source.sql().execute("""
@@ -100,12 +112,12 @@ public final class Comparisons {
         return source.endOfLog();
     }
 
-    /** Whether a table is in doubt that needs no person. */
+    /** Returns whether some table in doubt has a comparison that can proceed without an operator. */
     public boolean isBusy() {
         return watcher.doubts().size() > halts().size();
     }
 
-    /** Why comparisons are halted. */
+    /** Returns the reason for each comparison that is halted until an operator intervenes. */
     public List<FollowException> halts() {
         return jobs.values().stream()
                 .filter(job -> job.repair.isCurrent())
@@ -115,12 +127,13 @@ public final class Comparisons {
     }
 
     /**
-     * Does the next step if it is due. Returns whether a dropped table is done, so that its name is free.
+     * Performs the next comparison step, if it is due. Returns whether the step finished with a dropped table, whose
+     * name a new table can now take.
      *
-     * @param reached the position between two transactions
+     * @param reached the stream's position, which must be between two transactions
      */
     public boolean step(Position reached) throws IOException, SQLException {
-        if (watcher.doubts().isEmpty() || reached.lsn() < watermark || (watermark == 0 && !writersPeriod.isDue())) {
+        if (watcher.doubts().isEmpty() || reached.lsn() < markerLsn || (markerLsn == 0 && !writersPeriod.isDue())) {
             return false;
         }
         boolean cutIsNext = advanceCuts();
@@ -136,13 +149,18 @@ public final class Comparisons {
         if (step != TableRepair.Step.WORKED) {
             current = null;
         }
-        boolean goesOn = step != TableRepair.Step.BLOCKED && !watcher.doubts().isEmpty();
-        watermark = cutIsNext || goesOn ? emitWatermark(source) : 0;
-        beforeWatermark = writer.state();
+        boolean hasMoreWork =
+                step != TableRepair.Step.BLOCKED && !watcher.doubts().isEmpty();
+        markerLsn = cutIsNext || hasMoreWork ? emitWatermark(source) : 0;
+        stateAtMarker = writer.state();
         return dropped;
     }
 
-    /** Returns whether a table waits only for a watermark. The caller emits one before it calls this again. */
+    /**
+     * Advances the tables in doubt towards their cut-off LSNs: passes the cut-off of those whose earlier writers had
+     * ended before the last WAL marker, and checks the writers of the others. Returns whether a table now needs only a
+     * marker, which the caller must emit before the next call.
+     */
     private boolean advanceCuts() throws IOException, SQLException {
         Map<TableName, Freshness> waiting = new TreeMap<>();
         Map<TableName, TableState> settled = new TreeMap<>();
@@ -153,7 +171,7 @@ public final class Comparisons {
                 freshness.passCut();
                 TableState table = writer.state().table(name);
                 if (!table.choice().isAll()) {
-                    SourceDefinition definition = beforeWatermark.table(name).definition();
+                    SourceDefinition definition = stateAtMarker.table(name).definition();
                     settled.put(name, table.with(table.choice().settled(definition.numberedColumns())));
                 }
             }
@@ -162,15 +180,16 @@ public final class Comparisons {
             writer.store(writer.state().with(settled));
         }
         if (waiting.isEmpty()) {
-            patience.restart();
+            writersWarningPeriod.restart();
             return false;
         }
-        // A transaction keeps this lock until queries see its commit. A prepared one keeps it too.
+        // Find the open writers by their RowExclusiveLock. A transaction holds it until its commit is visible to
+        // queries, also while it is prepared.
         List<List<String>> locks = source.sql().run("""
                 SELECT relation, virtualtransaction, coalesce('process ' || pid, 'a prepared transaction') FROM pg_locks
                 WHERE locktype = 'relation' AND mode = 'RowExclusiveLock' AND granted
                     AND database = (SELECT oid FROM pg_database WHERE datname = current_database())""");
-        boolean overdue = patience.isDue();
+        boolean overdue = writersWarningPeriod.isDue();
         waiting.forEach((name, freshness) -> {
             SourceTable table = watcher.found(name);
             List<List<String>> held = locks.stream()
@@ -210,7 +229,7 @@ public final class Comparisons {
         } catch (TableRepair.HaltException halt) {
             FollowException e = halt.refusal;
             SourceTable table = watcher.found(name);
-            // A problem that the catalog shows is cheap to check again, so its pause is short.
+            // Retry soon if the catalog shows the problem, because that is cheap to check again.
             job.pause = new Interval(table != null && table.problem() != null ? Position.CATALOG_PERIOD : HALTED_PAUSE);
             job.halt = e;
             storeHalt(name, e.problem());

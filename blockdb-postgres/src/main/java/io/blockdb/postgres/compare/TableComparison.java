@@ -22,10 +22,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Compares the rows of one table with their records, for a repair and for the check.
+ * Compares the PostgreSQL rows of one table with their ledger records, for {@link TableRepair} and for
+ * {@code follow --check}.
  *
- * @param afterGap whether the follower has missed changes. A row with more values than an event then counts as another
- *     event
+ * @param events whether the table is an outbox, whose rows are recorded as write-once events
+ * @param afterGap whether the connector may have missed changes. An outbox row with more values than a recorded event
+ *     then counts as a different event
  */
 public record TableComparison(RowStore store, TableName table, boolean events, boolean afterGap) {
 
@@ -33,12 +35,15 @@ public record TableComparison(RowStore store, TableName table, boolean events, b
 
     public enum Outcome {
         EQUAL,
-        /** Equal, but the record has only the hashes of some columns. */
+        /** The record equals the row, but has only the hashes of some large columns. */
         HASHED,
         ERASED,
-        /** An event that the outbox no longer has. */
+        /** The ledger has an event whose row is no longer in the outbox. */
         DELETED_EVENT,
-        /** Equal to an event apart from added, dropped or moved columns. The row may still be another event. */
+        /**
+         * The outbox row equals a recorded event, apart from added, dropped or moved columns. It could still be a
+         * different event.
+         */
         OLDER_EVENT,
         CHANGED,
         MISSING,
@@ -53,7 +58,7 @@ public record TableComparison(RowStore store, TableName table, boolean events, b
         void found(Outcome outcome, RowKey key, RowFormat.Value value, StoredRow stored) throws IOException;
     }
 
-    /** The rows of a chunk by their keys, in its order. */
+    /** Returns a chunk's rows by record key, in the chunk's order. */
     public Map<RowKey, List<Cell>> keyed(ChunkReader.Chunk chunk) {
         Map<RowKey, List<Cell>> rows = new LinkedHashMap<>();
         chunk.rows().forEach(row -> rows.put(new RowKey(table, chunk.format().key(row)), row));
@@ -73,8 +78,9 @@ public record TableComparison(RowStore store, TableName table, boolean events, b
     }
 
     /**
-     * A row may be any of the events under its key, because a restore brings back an earlier one. If it is none of
-     * them, the listener gets the first free key. If it may be an older or erased one, the listener gets that.
+     * Compares each outbox row with all events recorded under its key ({@code 17}, {@code 17%%2}, ...), because a
+     * restore of PostgreSQL can bring back any of them. If none is equal, the listener gets an event that matches apart
+     * from its columns, or else an erased event, or else the first free key.
      */
     private void compareEvents(RowFormat format, Map<RowKey, List<Cell>> rows, Listener listener) throws IOException {
         Map<RowKey, RowStore.Row> erased = new HashMap<>();
@@ -113,7 +119,7 @@ public record TableComparison(RowStore store, TableName table, boolean events, b
         }
     }
 
-    /** What it means if a record has no row. */
+    /** Returns the outcome for a record that has no row in PostgreSQL. */
     public Outcome withoutRow() {
         return events ? Outcome.DELETED_EVENT : Outcome.EXTRA;
     }
@@ -137,18 +143,18 @@ public record TableComparison(RowStore store, TableName table, boolean events, b
     }
 
     /**
-     * Compares an event with a row that may have other columns. A rename keeps the order of the columns. So the values
-     * under new names are sought, in order, among those under the names that have gone.
+     * Compares a recorded event's fields with those of a row whose columns may have changed since. A rename keeps the
+     * column order, so values under new names are matched, in order, with the values under names that have disappeared.
      */
-    private Outcome compareFields(Map<String, String> then, Map<String, String> now) {
-        List<String> gone = then.entrySet().stream()
-                .filter(field -> !now.containsKey(field.getKey()))
+    private Outcome compareFields(Map<String, String> eventFields, Map<String, String> rowFields) {
+        List<String> gone = eventFields.entrySet().stream()
+                .filter(field -> !rowFields.containsKey(field.getKey()))
                 .map(Map.Entry::getValue)
                 .toList();
         List<String> added = new ArrayList<>();
         int passed = 0;
-        for (Map.Entry<String, String> field : now.entrySet()) {
-            String recorded = then.get(field.getKey());
+        for (Map.Entry<String, String> field : rowFields.entrySet()) {
+            String recorded = eventFields.get(field.getKey());
             if (recorded == null) {
                 int index = gone.subList(passed, gone.size()).indexOf(field.getValue());
                 if (index < 0) {
@@ -160,19 +166,19 @@ public record TableComparison(RowStore store, TableName table, boolean events, b
                 return Outcome.CHANGED;
             }
         }
-        int matched = now.size() - added.size();
-        boolean mayBeRenamed = matched < then.size() && !added.isEmpty();
+        int matched = rowFields.size() - added.size();
+        boolean mayBeRenamed = matched < eventFields.size() && !added.isEmpty();
         boolean hasMore = !added.stream().allMatch("null"::equals);
         if (matched == 0 || (afterGap ? mayBeRenamed || hasMore : mayBeRenamed && hasMore)) {
             return Outcome.CHANGED;
         }
-        boolean inPlace = List.copyOf(now.values()).subList(0, matched).equals(List.copyOf(then.values()));
+        boolean inPlace = List.copyOf(rowFields.values()).subList(0, matched).equals(List.copyOf(eventFields.values()));
         return inPlace && !hasMore ? Outcome.EQUAL : Outcome.OLDER_EVENT;
     }
 
     /**
-     * A change between {@code timestamp} and {@code timestamptz} in UTC only adds or removes the offset, so that is
-     * left out.
+     * Returns an event's fields, without the {@code +00:00} suffix of timestamps. In UTC, converting a column between
+     * {@code timestamp} and {@code timestamptz} changes only that suffix.
      */
     private static Map<String, String> eventFields(byte[] json) {
         Map<String, String> fields = new LinkedHashMap<>();

@@ -40,34 +40,39 @@ import java.util.concurrent.FutureTask;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ends the doubt of one table while the stream goes on. It writes the differences between rows and records, without a
- * user. The initial load is the repair of an empty table.
+ * Resynchronises the records of one table in doubt with its PostgreSQL rows, while replication continues. It writes the
+ * differences with the connector as author. The initial load is the repair of an empty ledger table.
  *
- * <p>It works in steps, and the stream passes a watermark between two steps. A chunk is read in one step and applied in
- * the next. By then, the stream has applied every change that the chunk has seen. So if a key is still stale, nobody
- * has changed its row since the cut, and the chunk has that row as it is at the position. A fresh key needs nothing
- * from the chunk, apart from unknown values. A record that is stale after the last chunk has no row.
+ * <p>It works in steps, and the stream passes a WAL marker between any two. A chunk of rows is read in one step and
+ * applied in the next, by which time the stream has applied every change that the chunk contains. If a key is still
+ * stale (see {@link Freshness}), its row has not changed since the table's cut-off LSN, so the chunk has the row as it
+ * is at the current position. A fresh key takes nothing from the chunk except values that are unknown in its record. A
+ * record that is still stale after the last chunk has no row, and is deleted unless it is an event.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class TableRepair {
 
-    /** Smaller than a batch may be, so that a copy leaves the server to others too. */
+    /**
+     * The maximum number of rows in one batch. It is below the server's limit, so that an initial load leaves capacity
+     * for other clients.
+     */
     private static final int ROWS_MAX = 5_000;
 
-    /** How many records a step scans. */
+    /** The maximum number of ledger records that one scan reads in a step. */
     private static final int SCAN_MAX = 20_000;
 
     enum Step {
-        /** The next step must wait for a watermark. */
+        /** The step made progress. The next one must wait until the stream has passed a new WAL marker. */
         WORKED,
-        /** The table is locked or being altered. */
+        /** The step made no progress, because the table is locked or being altered. */
         BLOCKED,
         DONE
     }
 
     /**
-     * The comparison cannot go on until a person acts. It has written nothing wrong, and other tables are not affected.
+     * Thrown when a table's comparison cannot continue until an operator intervenes. It has written nothing wrong, and
+     * other tables are not affected.
      */
     static final class HaltException extends Exception {
         private static final long serialVersionUID = 1L;
@@ -81,10 +86,10 @@ public final class TableRepair {
     }
 
     private enum Phase {
-        /** Looks for stale and erased records. */
+        /** Scans the ledger table for stale and erased records. */
         SURVEY,
         CHUNKS,
-        /** Finds the records without a row. */
+        /** Scans the ledger table for records whose rows no longer exist. */
         SWEEP
     }
 
@@ -98,7 +103,7 @@ public final class TableRepair {
     private final Doubt doubt;
     private final TableComparison comparison;
 
-    /** Whether a migration of a whole table may have changed its keys. */
+    /** Whether the table was migrated and is not partitioned, so that a rewrite may have changed all its keys. */
     private final boolean rewritten;
 
     private Phase phase = Phase.SURVEY;
@@ -108,10 +113,13 @@ public final class TableRepair {
     private long disturbancesAtChunk;
     private long disturbancesAtPass;
 
-    /** If there is none, a stale key has no record, and nothing is left to delete. That keeps an initial load quick. */
+    /**
+     * Whether the ledger table has stale records. If not, stale keys need no lookup and nothing needs deleting, which
+     * keeps an initial load fast.
+     */
     private boolean hasStaleRecords;
 
-    /** Null unless the present pass only looks for an erased row under a new key. */
+    /** The state of the current pass if it is a read-only search for an erased row under a new key; otherwise null. */
     private @Nullable Probe probe;
 
     private Position position;
@@ -122,10 +130,13 @@ public final class TableRepair {
     private long compared;
     private long differences;
 
-    /** The differences that only fill values which the stream has left unknown. */
-    private long fills;
+    /** How many of the written differences only filled in values that the stream had left unknown. */
+    private long filledRows;
 
-    /** Keys can change without a message in the log. An erased row would then look like a new one. */
+    /**
+     * A read-only pass over a table with erased records, which checks whether an erased row may have a new key. A
+     * migration can change keys without logging the rows, and the erased row would then be copied again as a new one.
+     */
     private static final class Probe {
         final RowKey erased;
         final KeySet present = new KeySet();
@@ -136,7 +147,7 @@ public final class TableRepair {
         }
     }
 
-    /** The stream must have passed the table's cut. */
+    /** Begins the comparison of a table in doubt. The stream must already have passed the table's cut-off LSN. */
     TableRepair(
             Source source,
             MigrationWatcher watcher,
@@ -164,15 +175,19 @@ public final class TableRepair {
         return writer.state().table(name);
     }
 
-    /** Whether its work still counts. A new cause of doubt makes it useless. */
+    /**
+     * Returns whether this comparison is still valid. A new cause of doubt invalidates it, and the table must be
+     * compared from the start.
+     */
     boolean isCurrent() {
         return freshness.equals(watcher.freshness(name));
     }
 
     /**
-     * Does a bounded piece of the work.
+     * Performs a bounded amount of work, such as applying one chunk and reading the next.
      *
-     * @param reached between two transactions, and after a watermark that was emitted after the last step
+     * @param reached the stream's position. It must be between two transactions, and past a WAL marker that was emitted
+     *     after the previous step
      */
     Step step(Position reached) throws IOException, SQLException, HaltException {
         assert isCurrent() && reached.partial() == null;
@@ -189,13 +204,13 @@ public final class TableRepair {
         ChunkReader.Chunk ready = chunk;
         chunk = null;
         if (ready != null && !ready.last()) {
-            // PostgreSQL reads the next chunk while BlockDB takes this one.
-            // Writing does not use the source's connection.
+            // Read the next chunk from PostgreSQL while writing this one to BlockDB. That is safe, because writing does
+            // not use the PostgreSQL connection.
             reader.pass(ready);
             FutureTask<ChunkReader.@Nullable Chunk> next = reader.readInBackground(table, state().choice());
             apply(ready);
             writePending();
-            Step step = accept(ChunkReader.await(next), table);
+            Step step = keepChunk(ChunkReader.await(next), table);
             progress.showComparing(source, name, compared, table.estimate());
             return step;
         } else if (ready != null) {
@@ -207,15 +222,19 @@ public final class TableRepair {
                 finish();
                 return Step.DONE;
             }
-            // After a probe comes the real pass. After a disturbed one, another fills the unknown values that are left.
+            // Start another pass: the writing pass after a probe, or one that fills in the unknown values which the
+            // stream wrote during this pass.
             probe = null;
             beginPass();
         }
         writePending();
-        return phase == Phase.CHUNKS ? accept(reader.read(table, state().choice()), table) : Step.WORKED;
+        return phase == Phase.CHUNKS ? keepChunk(reader.read(table, state().choice()), table) : Step.WORKED;
     }
 
-    /** No row may wait beyond its step, because the stream may change it then. */
+    /**
+     * Writes the buffered differences. None may stay buffered after its step, because the stream may then change the
+     * same row.
+     */
     private void writePending() throws IOException {
         if (!rows.isEmpty() || !notes.keys().isEmpty()) {
             write(writer.state(), false);
@@ -235,7 +254,10 @@ public final class TableRepair {
         }
     }
 
-    /** The cut has passed, so the ledger has the table's last change. */
+    /**
+     * Records that the table was dropped. The stream has passed the cut-off LSN, so the ledger has the table's last
+     * change.
+     */
     private void recordDrop() throws IOException {
         writer.store(position);
         writer.record(
@@ -246,7 +268,7 @@ public final class TableRepair {
         progress.note(state().sourceName() + " was dropped. Its records stay in '" + name + "'");
     }
 
-    /** Returns whether it is done. */
+    /** Continues the scan for stale and erased records, and returns whether it has finished. */
     private boolean survey() throws IOException, HaltException {
         if (records == null) {
             progress.note(isCopy() ? "copying " + name : "comparing " + name + ": " + doubt.cause().text);
@@ -286,8 +308,11 @@ public final class TableRepair {
         compared = 0;
     }
 
-    /** Keeps a chunk that this step has read, unless the table was migrated meanwhile. */
-    private Step accept(ChunkReader.@Nullable Chunk read, SourceTable table) throws IOException, SQLException {
+    /**
+     * Keeps a chunk for the next step, unless the read failed or a new catalog read shows that the table was migrated
+     * meanwhile.
+     */
+    private Step keepChunk(ChunkReader.@Nullable Chunk read, SourceTable table) throws IOException, SQLException {
         disturbancesAtChunk = freshness.disturbances();
         watcher.read(List.of(name));
         chunk = isCurrent() && state().definition().equals(table.definition()) ? read : null;
@@ -317,7 +342,8 @@ public final class TableRepair {
                 add(row.getKey(), format.value(row.getValue(), Map.of()), StoredRow.ABSENT);
             }
         }
-        // A value that is still unknown was set by no change since the cut. So the chunk has it, however old it is.
+        // Fill in the unknown values of fresh records. No change since the cut-off LSN has set them, so the chunk has
+        // the right values even if its row is older than the record.
         if (freshness.hasIncomplete() && freshness.disturbances() == disturbancesAtChunk) {
             writer.lookUp(List.copyOf(fresh.keySet()), (key, stored) -> {
                 byte[] json = stored.value();
@@ -325,7 +351,7 @@ public final class TableRepair {
                     RowFormat.Value filled = format.fill(json, Objects.requireNonNull(fresh.get(key)));
                     if (!Arrays.equals(filled.json(), json)) {
                         add(key, filled, stored);
-                        fills++;
+                        filledRows++;
                     }
                 }
             });
@@ -335,17 +361,17 @@ public final class TableRepair {
     private void repair(TableComparison.Outcome outcome, RowKey key, RowFormat.Value value, StoredRow stored)
             throws IOException {
         if (outcome == TableComparison.Outcome.ERASED) {
-            makeRoom(key.weight());
+            ensureCapacity(key.weight());
             notes.add(Notes.Kind.WITHHELD, key);
             if (comparison.events() && mayLackInserts()) {
                 progress.warnOnce("rows of " + name + " have the keys of erased events, so they are not recorded."
                         + " --check lists them. If one is a new event, delete it and insert it again");
             }
         } else if (outcome == TableComparison.Outcome.CHANGED && comparison.events() && !mayLackInserts()) {
-            makeRoom(key.weight());
+            ensureCapacity(key.weight());
             notes.add(Notes.Kind.UPDATED_EVENT, key.inSource());
         } else if (outcome == TableComparison.Outcome.OLDER_EVENT && mayLackInserts()) {
-            makeRoom(key.weight());
+            ensureCapacity(key.weight());
             notes.add(Notes.Kind.POSSIBLY_NEW_EVENT, key.inSource());
         } else if (outcome.differs()) {
             add(key, value, stored);
@@ -356,7 +382,10 @@ public final class TableRepair {
         }
     }
 
-    /** Otherwise the stream has brought each event, and a row that differs was only updated or migrated. */
+    /**
+     * Returns whether the connector may have missed inserts into the outbox. If not, the stream has delivered every
+     * event, and a row that differs was only updated or migrated.
+     */
     private boolean mayLackInserts() {
         return switch (doubt.cause()) {
             case REPAIR, GAP, COPY -> true;
@@ -364,7 +393,11 @@ public final class TableRepair {
         };
     }
 
-    /** Returns whether it is done. A record that was stale when the scan began, and still is, has not changed. */
+    /**
+     * Continues the scan for records without a row, and returns whether it has finished. It deletes them, or in a probe
+     * halts if they suggest that an erased row has a new key. The scan's snapshot may be old, but a record that is
+     * still stale has not changed since.
+     */
     private boolean sweep() throws IOException, HaltException {
         if (!hasStaleRecords || (probe == null ? comparison.events() : !probe.foundNewRow)) {
             return true;
@@ -375,7 +408,7 @@ public final class TableRepair {
         for (int left = SCAN_MAX; left > 0; left--) {
             RowStore.Row record = records.next();
             if (record == null) {
-                // Later passes meet only fresh keys.
+                // No stale record remains for later passes, unless this pass was only a probe.
                 hasStaleRecords = probe != null;
                 return true;
             }
@@ -405,14 +438,18 @@ public final class TableRepair {
                         : "Delete or clean the row in PostgreSQL, delete the record in BlockDB, and repeat this command");
     }
 
-    /** @param value null for a delete */
+    /**
+     * Buffers the write of one difference.
+     *
+     * @param value the row's value, or null to delete the record
+     */
     private void add(RowKey key, RowFormat.@Nullable Value value, StoredRow stored) throws IOException {
         RowWrite row = new RowWrite(
                 key,
                 value == null ? null : value.json(),
                 key,
                 comparison.events() ? RowWrite.Mode.EVENT : RowWrite.Mode.REPLACE);
-        makeRoom(row.weight());
+        ensureCapacity(row.weight());
         writer.expect(key, stored);
         rows.add(row);
         weight += row.weight();
@@ -422,7 +459,7 @@ public final class TableRepair {
         }
     }
 
-    private void makeRoom(int more) throws IOException {
+    private void ensureCapacity(int more) throws IOException {
         if (rows.size() == ROWS_MAX || weight + notes.weight() + more > Part.WEIGHT_MAX) {
             write(writer.state(), false);
         }
@@ -445,8 +482,9 @@ public final class TableRepair {
     }
 
     private void write(FollowState state, boolean complete) throws IOException {
-        if (doubt.cause() == Doubt.Cause.REPAIR && differences > fills) {
-            // The break comes first, because after a crash the written rows would differ no more.
+        if (doubt.cause() == Doubt.Cause.REPAIR && differences > filledRows) {
+            // Record the gap before writing the rows. After a crash, the rows would no longer differ, and the gap would
+            // go unnoticed.
             writer.storeUndatedGap(name);
         }
         Map<String, String> details = new HashMap<>(MigrationWatcher.describe(doubt));

@@ -32,15 +32,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Drives one follower: it sets up, streams changes, and lets the comparisons work between transactions. After a failure
- * it forgets all that is in memory, and starts again from the ledger's position.
+ * The main loop of a PostgreSQL connector: it sets up both databases, streams changes from the replication slot, and
+ * runs table comparisons between transactions. After a transient failure it reconnects, discards all unwritten work,
+ * and resumes from the position stored in the ledger.
  */
 public final class Connector {
 
     private static final long POLL_MILLIS = 100;
     private static final Duration QUEUE_TIME = Duration.ofMillis(50);
 
-    /** Without changes, the position is stored with the source's time, or after this much of the log. */
+    /**
+     * The position is stored after this many bytes of WAL without captured changes, so that the slot can advance. An
+     * idle connector otherwise stores it only with each watermark.
+     */
     private static final long IDLE_BYTES = 64 << 20;
 
     private final LedgerServer server;
@@ -50,17 +54,27 @@ public final class Connector {
     private final FollowProgress progress;
     private final TriggerMaintenance triggers;
 
-    /** Whether a write has met a record that it did not expect. After one reused key of an event, more are likely. */
-    private boolean overtaken;
+    /**
+     * Whether a write has ever found an unexpected record in the ledger. From then on every event key is looked up,
+     * because one reused key makes more likely.
+     */
+    private boolean sawWriteConflict;
 
-    /** Holds until the backlog is recorded. A later gap needs a new decision. */
+    /**
+     * Whether {@code --repair} is in effect. It lasts until the backlog is recorded, so that a later gap needs a new
+     * decision by the operator.
+     */
     private boolean repair;
 
-    /** Whether a promotion allows a gap. It holds for one connection, until the stream has recognised the log. */
+    /**
+     * Whether {@code --failover} permits a gap, because the source is a promoted standby. It lasts for one connection,
+     * until the stream is known to continue the ledger.
+     */
     private boolean promoted;
 
     /**
-     * Whether it has streamed, or has waited as a spare. Before that, a failure probably is a mistake in the arguments.
+     * Whether the connector has ever streamed, or waited for another connector's lock. Until then failures are not
+     * retried, because they probably come from wrong arguments.
      */
     private boolean started;
 
@@ -98,12 +112,13 @@ public final class Connector {
                 }
                 return;
             } catch (SQLException e) {
-                // After a failure of slot, publication or table, the next set-up names the cause.
-                boolean passing = SqlSession.isTransient(e)
+                // Also retry if a slot, publication or table is missing or unusable, because the next set-up reports
+                // the exact cause.
+                boolean retryable = SqlSession.isTransient(e)
                         || String.valueOf(e.getSQLState()).matches("55...|42704|42P01");
-                retry(e, passing, url + ": " + SqlSession.message(e));
+                retry(e, retryable, url + ": " + SqlSession.message(e));
             } catch (LedgerWriter.OvertakenException e) {
-                overtaken = true;
+                sawWriteConflict = true;
                 progress.warn("reading the position again: " + e.getMessage());
             } catch (CallException e) {
                 ApiProblem problem = e.problem();
@@ -121,7 +136,10 @@ public final class Connector {
         }
     }
 
-    /** Lets {@link #run} return as soon as it has recorded the present time of the source. Any thread may call this. */
+    /**
+     * Requests a graceful stop: {@link #run} returns once it has recorded a watermark with the source's current time.
+     * Thread-safe.
+     */
     public void stop() {
         stopping = true;
     }
@@ -132,15 +150,15 @@ public final class Connector {
         return locked;
     }
 
-    private <E extends Exception> void retry(E failure, boolean passing, @Nullable String message) throws E {
-        if (!passing || !started || once || stopping) {
+    private <E extends Exception> void retry(E failure, boolean retryable, @Nullable String message) throws E {
+        if (!retryable || !started || once || stopping) {
             throw failure;
         }
         progress.failed(String.valueOf(message));
     }
 
     private void follow(Source source, LedgerWriter writer) throws IOException, SQLException {
-        if (!overtaken && !repair) {
+        if (!sawWriteConflict && !repair) {
             writer.assumeNewEventKeys();
         }
         TableAdmission admission = new TableAdmission(source, server, writer, selection, progress);
@@ -153,7 +171,8 @@ public final class Connector {
                 stream(source, writer, admission);
                 return;
             } catch (FollowException e) {
-                // Only the stream can find out that a slot which looks sound is of no use.
+                // A slot can look intact and still be unusable, which only streaming reveals. If a gap is allowed,
+                // repeat the set-up once with a new slot.
                 if (!(repair || promoted) || !e.isLogLost() || unreadable != null) {
                     throw e;
                 }
@@ -163,16 +182,19 @@ public final class Connector {
         }
     }
 
-    /** Records what the slot has now, also beyond an altered publication. It neither admits nor compares a table. */
+    /**
+     * Records the changes that are pending in the slot now, even past an alteration of the publication. It neither adds
+     * nor compares tables.
+     */
     void drain(Source source, LedgerWriter writer) throws IOException, SQLException {
         stream(source, writer, null);
     }
 
     /**
-     * Streams for ever. With {@code once}, it returns when the ledger has all earlier commits and no comparison can go
-     * on.
+     * Streams changes until {@link #stop} is called. With {@code once}, it returns when the ledger has all earlier
+     * commits and no comparison can make progress.
      *
-     * @param admission null if it only drains the slot
+     * @param admission null to only drain the slot
      */
     private void stream(Source source, LedgerWriter writer, @Nullable TableAdmission admission)
             throws IOException, SQLException {
@@ -191,7 +213,7 @@ public final class Connector {
                         source.requireSlot(slot, writer.position().lsn()),
                         Long.MAX_VALUE)) {
             started = true;
-            StreamMaintenance upkeep = admission == null
+            StreamMaintenance maintenance = admission == null
                     ? null
                     : new StreamMaintenance(source, writer, watcher, comparisons, clock, admission, triggers, once);
             Interval queueing = new Interval(QUEUE_TIME);
@@ -200,7 +222,7 @@ public final class Connector {
                     writer.flush();
                     queueing.restart();
                     stream.confirm(assembler.isRecognised() ? writer.position().lsn() : 0);
-                    show(source, assembler, writer, comparisons.isBusy() ? Long.MAX_VALUE : backlogEnd);
+                    showProgress(source, assembler, writer, comparisons.isBusy() ? Long.MAX_VALUE : backlogEnd);
                 }
                 stream.warnOfIgnoredMessages(progress::warn);
                 if (assembler.isBetweenTransactions()) {
@@ -211,14 +233,15 @@ public final class Connector {
                     }
                     repair &= reached.lsn() < backlogEnd;
                     promoted = false;
-                    done = upkeep == null ? reached.lsn() >= backlogEnd : upkeep.step(reached, stopping);
+                    done = maintenance == null ? reached.lsn() >= backlogEnd : maintenance.step(reached, stopping);
                 }
             }
             writer.store(assembler.position());
-            show(source, assembler, writer, Long.MAX_VALUE);
+            showProgress(source, assembler, writer, Long.MAX_VALUE);
             confirm(source, stream, writer.position().lsn());
         } catch (SQLException e) {
-            // Before PostgreSQL 18, a slot fails at a change from a time without its publication.
+            // Before PostgreSQL 18, decoding fails with undefined_object at a change from a time when the publication
+            // did not exist.
             if ("42704".equals(e.getSQLState()) && SqlSession.message(e).contains(slot)) {
                 throw new Publication(source).dropped();
             }
@@ -228,7 +251,7 @@ public final class Connector {
         requireNoHalt(comparisons);
     }
 
-    private void show(Source source, TransactionAssembler assembler, LedgerWriter writer, long backlogEnd)
+    private void showProgress(Source source, TransactionAssembler assembler, LedgerWriter writer, long backlogEnd)
             throws SQLException {
         progress.showStreaming(
                 source, assembler.position().lsn(), assembler.isRecognised(), writer.position(), backlogEnd);
@@ -242,11 +265,14 @@ public final class Connector {
         }
     }
 
-    /** Waits a little for the slot to move. If it does not, the next stream repeats some transactions. */
+    /**
+     * Confirms an LSN to the slot, and waits up to five seconds for the slot to advance. If it does not, the next
+     * stream merely replays some transactions.
+     */
     private void confirm(Source source, ChangeStream stream, long lsn) throws SQLException {
         stream.confirm(lsn);
-        Interval patience = new Interval(Duration.ofSeconds(5));
-        while (source.requireSlot(source.name().inSource(), lsn) < lsn && !patience.isDue()) {
+        Interval timeout = new Interval(Duration.ofSeconds(5));
+        while (source.requireSlot(source.name().inSource(), lsn) < lsn && !timeout.isDue()) {
             progress.pause(5);
         }
     }

@@ -33,10 +33,16 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
-/** Stops following tables. It first records the changes that wait in the slot, and then a gap. */
+/**
+ * Implements {@code follow --remove}: stops capturing some or all tables. It first records the changes that are pending
+ * in the replication slot, and then a recording gap.
+ */
 public record FollowRemoval(Source source, LedgerServer server, HashSecret secret, FollowProgress progress) {
 
-    /** Removes the named tables and schemas, or without any all of them. Returns a sentence for the user. */
+    /**
+     * Stops capturing the named tables and schemas, or everything if none is named. If nothing remains, it also drops
+     * the slot and the publication. Returns a message for the user.
+     */
     public String run(Set<TableName> named, Set<String> schemas) throws SQLException {
         String slot = source.name().inSource();
         awaitStop();
@@ -64,7 +70,7 @@ public record FollowRemoval(Source source, LedgerServer server, HashSecret secre
         try {
             publication.drop();
         } catch (FollowException refusal) {
-            // The admin gets all statements at once.
+            // Try to remove the triggers too, so that the administrator gets all remaining statements at once.
             try {
                 new AuthorTrigger(source).removeExcept(List.of());
             } catch (FollowException further) {
@@ -76,7 +82,7 @@ public record FollowRemoval(Source source, LedgerServer server, HashSecret secre
         return "Removed the slot and the publication " + slot + ". The records stay";
     }
 
-    /** Removes only the author trigger. Returns a sentence for the user. */
+    /** Removes the author trigger from all tables, which remain captured. Returns a message for the user. */
     public String removeTrigger() throws IOException, SQLException {
         awaitStop();
         LedgerWriter writer = new LedgerWriter(server, source.name(), progress);
@@ -100,7 +106,10 @@ public record FollowRemoval(Source source, LedgerServer server, HashSecret secre
                 "DROP PUBLICATION " + slot + ";");
     }
 
-    /** Returns whether other tables or schemas are still followed. */
+    /**
+     * Records the pending changes and the removal of the tables, and returns whether other tables or schemas are still
+     * captured.
+     */
     private boolean removeTables(LedgerWriter writer, Set<TableName> named, Set<String> schemas)
             throws IOException, SQLException {
         FollowState before = writer.position().state();
@@ -124,7 +133,8 @@ public record FollowRemoval(Source source, LedgerServer server, HashSecret secre
             }
             progress.warn("the last changes are not recorded: " + e.problem());
             if (all) {
-                // The ledger may belong to another source. If not, its next follower finds the gap.
+                // Write nothing, because the ledger may belong to another source. If it does not, its next connector
+                // detects the gap.
                 return false;
             }
         }
@@ -136,7 +146,10 @@ public record FollowRemoval(Source source, LedgerServer server, HashSecret secre
         return others;
     }
 
-    /** The followed tables that the names mean. A name that was removed before, or is only declined, means none. */
+    /**
+     * Resolves the user's names to captured tables. It ignores names that were already removed, and the
+     * {@code declined} ones, whose tables were never captured.
+     */
     private Collection<TableName> findNamed(FollowState state, Set<TableName> named, Set<TableName> declined)
             throws IOException, SQLException {
         List<TableName> repeated = state.select(table -> table.status() == TableState.Status.REMOVED);
@@ -160,7 +173,12 @@ public record FollowRemoval(Source source, LedgerServer server, HashSecret secre
         return kept;
     }
 
-    /** @param others whether the follower goes on, and so keeps its slot and its publication */
+    /**
+     * Marks the tables as removed in the ledger and records the gap. If the connector continues, it also takes them out
+     * of the publication.
+     *
+     * @param others whether the connector continues with other tables or schemas, and so keeps its slot and publication
+     */
     private void recordRemoval(LedgerWriter writer, FollowState before, Set<TableName> removed, boolean others)
             throws IOException, SQLException {
         FollowState state = others ? before : before.without(FollowOption.AUTHORS);
@@ -179,7 +197,10 @@ public record FollowRemoval(Source source, LedgerServer server, HashSecret secre
         }
     }
 
-    /** The states that keep named tables out, which wait to be added with their schema. */
+    /**
+     * Returns {@code REMOVED} states for the named tables that are still waiting to be added with their schema. These
+     * states keep {@code --schema} from ever adding them.
+     */
     private Map<TableName, TableState> decline(FollowState state, Set<TableName> named)
             throws IOException, SQLException {
         SchemaTables schemas = new SchemaTables(source);

@@ -11,11 +11,12 @@ import java.sql.SQLException;
 import java.time.Duration;
 
 /**
- * Records up to which time of the source the ledger has every change. The newest commit cannot tell: the source may be
- * idle, or a table may have left the publication. So this reads the source's time, then checks all tables, and then
- * emits a watermark. The time counts once the stream has passed that watermark.
+ * Records the watermark: the source time up to which the ledger has every change. The newest commit time cannot serve
+ * for that, because the source may be idle, or a table may have left the publication. So once a minute this class reads
+ * the source's clock, then checks all tables in the catalog, and then emits a WAL marker. The time is recorded once the
+ * stream has passed that marker.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class SourceClock {
 
@@ -25,10 +26,10 @@ final class SourceClock {
     private final MigrationWatcher watcher;
     private final LedgerWriter writer;
     private final Interval period = new Interval(PERIOD);
-    private long micros;
+    private long pendingMicros;
 
-    /** 0 once the time is recorded. */
-    private long watermark;
+    /** The LSN that the stream must reach before the pending watermark is recorded; 0 once it has been. */
+    private long markerLsn;
 
     SourceClock(Source source, MigrationWatcher watcher, LedgerWriter writer) {
         this.source = source;
@@ -36,32 +37,40 @@ final class SourceClock {
         this.writer = writer;
     }
 
-    /** Reads the present time and all definitions. Returns an LSN after all earlier commits. */
+    /**
+     * Begins a new watermark: reads the source's clock and all table definitions, and emits a WAL marker. Returns an
+     * LSN after all earlier commits.
+     */
     long read() throws IOException, SQLException {
         writer.flush();
-        micros = Long.parseLong(source.sql().value("SELECT (extract(epoch FROM now()) * 1000000)::int8"));
+        pendingMicros = Long.parseLong(source.sql().value("SELECT (extract(epoch FROM now()) * 1000000)::int8"));
         watcher.readAll();
-        watermark = Comparisons.emitWatermark(source);
+        markerLsn = Comparisons.emitWatermark(source);
         period.restart();
-        return watermark;
+        return markerLsn;
     }
 
     boolean isRecorded() {
-        return watermark == 0;
+        return markerLsn == 0;
     }
 
-    /** @param reached the position between two transactions */
+    /**
+     * Records the pending watermark once the stream has passed its marker, or begins the next one when it is due.
+     *
+     * @param reached the stream's position, which must be between two transactions
+     */
     void step(Position reached) throws IOException, SQLException {
         if (isRecorded()) {
             if (period.isDue()) {
                 read();
             }
-        } else if (reached.lsn() >= watermark) {
-            // A removal goes on beyond a gap that it does not record.
+        } else if (reached.lsn() >= markerLsn) {
+            // Draining the slot for --remove continues past gaps without recording them. A watermark would then wrongly
+            // claim that no change is missing.
             if (watcher.gaps().isEmpty()) {
-                writer.storeReached(reached, micros);
+                writer.storeReached(reached, pendingMicros);
             }
-            watermark = 0;
+            markerLsn = 0;
         }
     }
 }

@@ -13,10 +13,10 @@ import java.io.IOException;
 import java.sql.SQLException;
 
 /**
- * The follower's work between two transactions. It reads the definitions, admits new tables, and compares those in
- * doubt. Each step does only the most urgent of these, so that the stream goes on meanwhile.
+ * The connector's work between two transactions: it rereads table definitions, adds new tables, and compares the tables
+ * in doubt. Each step does only the most urgent of these, so that replication is not held up.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class StreamMaintenance {
 
@@ -28,18 +28,28 @@ final class StreamMaintenance {
     private final TableAdmission admission;
     private final TriggerMaintenance triggers;
     private final boolean once;
-    private final Interval catalog = new Interval(Position.CATALOG_PERIOD);
+    private final Interval catalogPeriod = new Interval(Position.CATALOG_PERIOD);
 
-    /** Whether a name may have a new holder: at the start, after a poll, and once a dropped table is done. */
-    private boolean admitting = true;
+    /**
+     * Whether the next step must look for new tables: at startup, after each catalog poll, and once a dropped table has
+     * released its name.
+     */
+    private boolean admissionDue = true;
 
-    /** Whether a comparison has run since the clock was read. */
+    /**
+     * Whether a table comparison has run since this class last began a watermark. A new watermark follows once all
+     * comparisons have ended.
+     */
     private boolean compared;
 
-    /** Whether the clock was read for the last time. */
+    /** Whether a stop was requested, and the final watermark has been begun. */
     private boolean stopped;
 
-    /** @param once whether the work ends when no comparison can go on */
+    /**
+     * Creates the maintenance for one replication stream.
+     *
+     * @param once whether to finish when no comparison can make progress ({@code --once})
+     */
     StreamMaintenance(
             Source source,
             LedgerWriter writer,
@@ -60,9 +70,9 @@ final class StreamMaintenance {
     }
 
     /**
-     * Returns whether the stream may end.
+     * Performs the most urgent maintenance task, and returns whether the stream may end.
      *
-     * @param stopping whether the follower was asked to stop
+     * @param stopping whether the connector was asked to stop
      */
     boolean step(Position reached, boolean stopping) throws IOException, SQLException {
         if (stopped) {
@@ -72,29 +82,29 @@ final class StreamMaintenance {
             stopped = stopping;
             compared = false;
             clock.read();
-        } else if (catalog.isDue()) {
-            poll();
-        } else if (admitting) {
+        } else if (catalogPeriod.isDue()) {
+            pollCatalog();
+        } else if (admissionDue) {
             admit();
         } else {
             compared |= comparisons.isBusy();
-            admitting = comparisons.step(reached);
-            return once && !admitting && !compared && clock.isRecorded() && !comparisons.isBusy();
+            admissionDue = comparisons.step(reached);
+            return once && !admissionDue && !compared && clock.isRecorded() && !comparisons.isBusy();
         }
         return false;
     }
 
-    private void poll() throws IOException, SQLException {
+    private void pollCatalog() throws IOException, SQLException {
         writer.flush();
         writer.forgetValues();
         FollowSetup.requireRecords(writer);
         watcher.readAll();
-        admitting = true;
+        admissionDue = true;
     }
 
     private void admit() throws IOException, SQLException {
         writer.flush();
-        admitting = false;
+        admissionDue = false;
         if (admission.admitNew(watcher)) {
             watcher.readAll();
         }

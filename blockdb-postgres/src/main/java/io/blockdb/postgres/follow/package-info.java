@@ -1,44 +1,87 @@
 /**
- * Keeps the history of PostgreSQL tables.
+ * The PostgreSQL connector: log-based change data capture from a logical replication slot (pgoutput) into the ledger.
  *
- * <p><b>The rule.</b> An entry under a user's name shows only what that transaction changed, or is marked. No entry
- * shows a row that never existed. The application does not wait for the follower, except that DDL may wait for one
- * chunk.
+ * <p><b>Problem.</b> Logical decoding reports no rows for DDL such as a table rewrite, so a user's next change would
+ * seem to include the migration's effects. The connector guarantees that an entry attributed to a user shows only what
+ * that transaction changed, or else has a <i>mark</i> in its author, such as "may include a migration". Apart from
+ * placeholders for unknown values, no entry shows a row that never existed.
  *
- * <p>{@code Connector} drives it, in one thread. Changes go from {@code ChangeStream} through
- * {@code TransactionAssembler} and {@code SourceTransaction} to {@code LedgerWriter}. {@code MigrationWatcher} notices
- * migrations, {@code PreviousVersionCheck} decides about marks, and {@code Comparisons} repairs and copies tables
- * between transactions. The check runs the same classes over a {@code LedgerOverlay} in memory.
+ * <p><b>Terms.</b> The <i>position</i> is the LSN up to which the ledger has all commits. A <i>part</i> is as much of a
+ * transaction as fits into one batch. A table is <i>in doubt</i> while its records may differ from its rows: during its
+ * initial load, and after a migration or a recording gap. Its records are then <i>stale</i> until they are known to be
+ * <i>fresh</i> again. The <i>watermark</i> is the source time up to which all changes are recorded.
  *
- * <p>These invariants keep the rule:
+ * <h2>Steps and crash recovery</h2>
  *
+ * <p>{@code Connector} runs these steps. Before them, {@code FollowSetup} stores a position with LSN 0, creates the
+ * slot, and stores its LSN. After a crash in between, it drops the slot and creates it again.
  * <ol>
- *   <li><b>Exactly once.</b> Each batch writes the {@code Position}, on the condition that nobody else has. The slot is
- *       confirmed only up to a durable position. A restart needs nothing but the ledger and the slot.
- *   <li><b>A table is its id.</b> Names decide nothing in the stream, so a rename loses no change.
- *   <li><b>Notice before writing.</b> A change is applied only after a reading of its table's {@code SourceDefinition}
- *       that sees its transaction. Any difference that could hide changed rows starts a {@code Doubt}, which is durable
- *       first.
- *   <li><b>Outside a doubt, each record is its row at the position.</b> It may only lack appended columns that are
- *       null.
- *   <li><b>Inside a doubt, only fresh records are.</b> {@code Freshness} says which. No value of a stale record is
- *       carried over. A change of one is marked, unless the log has the whole old row. That row is then written first,
- *       under the follower's name.
- *   <li><b>A chunk never overwrites a change.</b> It is applied after a watermark that follows it, and only to stale
- *       keys.
- *   <li><b>A doubt ends only when no record is stale or incomplete.</b> A restart or a new cause makes all of them
- *       stale again.
- *   <li><b>An erased value does not come back.</b> Each write depends on the record that it replaces. A comparison that
- *       could meet an erased row under a new key halts, and only for its table.
- *   <li><b>No inserted event is dropped.</b> If its key has a record, it gets the next free derived {@code RowKey}.
- *   <li><b>No claim is dropped or moved.</b> All messages of a transaction decide its author, and its records keep
- *       them.
- *   <li><b>No loss is silent.</b> Up to the time that {@code SourceClock} has recorded, the ledger has each change of a
- *       table without a doubt, or one of its {@code TableBreaks} covers the change.
- *   <li><b>No lock depends on this process.</b> {@code ChunkReader} takes and frees it within one request.
+ *   <li><b>Receive.</b> {@code ChangeStream} delivers a committed transaction, and {@code TransactionAssembler} reads
+ *       it to its commit, to determine the author. Nothing is stored yet, so after a crash the slot sends it again.
+ *   <li><b>Detect migrations.</b> {@code MigrationWatcher} reads the definition of each changed table in a snapshot
+ *       that includes the transaction. A difference that could hide changed rows puts the table in doubt, which is
+ *       stored before the change. After a crash before that, the same difference is found again.
+ *   <li><b>Check the old row.</b> For each change that {@code SourceTransaction} applies, {@code PreviousVersionCheck}
+ *       determines whether the ledger has the row's previous version. If not, that version is written first with the
+ *       connector as author, or the change is marked if it is unknown. Writing the previous version does not count the
+ *       change as applied, so after a crash the change is replayed against the corrected record.
+ *   <li><b>Write.</b> {@code LedgerWriter} writes a part's rows, its transaction record and the position in one atomic
+ *       batch. Only then is the position confirmed to the slot. After a crash before the confirmation, the slot resends
+ *       transactions, and those before the position are skipped. Inside a transaction of several parts, the position
+ *       counts the applied changes, and the connector resumes after them.
+ *   <li><b>Compare.</b> Between transactions, {@code Comparisons} has {@code TableRepair} read each table in doubt in
+ *       chunks, and write the differences with the connector as author (an incremental snapshot). A marker committed to
+ *       the WAL after each chunk orders it against the stream. After a crash, the written differences remain, but the
+ *       table is still in doubt and all its records are stale, so its comparison starts over.
+ *   <li><b>Record coverage.</b> {@code SourceClock} records the watermark, and {@code TableBreaks} derives the
+ *       recording gaps, which are written no later than the table states that imply them. A crash therefore leaves at
+ *       worst an older watermark, never a stored state without its gap. On the server, {@code service.BreakReader} adds
+ *       both to query results.
  * </ol>
  *
- * <p>docs/internals/decisions/follow.md has the reasons.
+ * <h2>Invariants</h2>
+ * <ol>
+ *   <li><b>Each change is recorded exactly once.</b> Each batch of changes is conditional on the previous position
+ *       ({@code LedgerWriter}), and the slot is confirmed only up to a position that BlockDB has acknowledged. A
+ *       restart needs only the ledger and the slot ({@code
+ *       FollowIT#randomChangesArriveExactlyOnceWhileEachProgramIsKilled}).
+ *   <li><b>Changes are routed by OID,</b> never by name, so a rename loses none ({@code MigrationWatcher#nameOf}).
+ *   <li><b>A migration is detected before any later change of its table is written</b>
+ *       ({@code MigrationWatcher#awaitVisible}, {@code FollowHistoryTest#aChangeWaitsUntilQueriesSeeItsMigration}).
+ *   <li><b>Unless its table is in doubt, each record equals its row at the position,</b> except that it may lack
+ *       appended columns that are null ({@code SourceDefinition#isContinuedBy}). Erased rows and outbox events are
+ *       exempt. {@code FollowCheck} compares all rows with their records, after it has run steps 1 to 3 for pending
+ *       changes against a {@code LedgerOverlay} in memory.
+ *   <li><b>In a table in doubt, only fresh records are trusted</b> ({@code Freshness}). No TOAST value is carried over
+ *       from a stale record. An update or delete of a stale record is marked, unless the WAL has the whole old row
+ *       ({@code PreviousVersionCheck#ofOldRow}).
+ *   <li><b>A chunk never overwrites a change.</b> It is applied only after the stream has passed its marker, and only
+ *       to stale keys and unknown values ({@code TableRepair#apply}).
+ *   <li><b>A comparison ends only when no record is stale or has unknown values</b> ({@code TableRepair#step}), apart
+ *       from events whose rows have left their outbox. A new cause of doubt, like a restart, makes all records stale
+ *       again.
+ *   <li><b>An erased value does not come back.</b> Each write is conditional on the record that it replaces
+ *       ({@code RowWrite#resolve}). A comparison that could meet an erased row under a new key halts, for that table
+ *       only ({@code FollowRowsTest#rewrittenKeysDoNotBringAnErasedValueBack}).
+ *   <li><b>No outbox insert in the stream is dropped.</b> If its key already has a record, it gets the next free
+ *       derived key ({@code PreviousVersionCheck#freeEventKey}, {@code FollowEventsTest}).
+ *   <li><b>No attribution is dropped or moved to another user.</b> All messages of a transaction determine its author
+ *       ({@code TransactionAuthor}), and its transaction records keep them ({@code PartClaims},
+ *       {@code FollowAuthorsTest}).
+ *   <li><b>No loss is silent.</b> Up to the watermark, each change of a table that is not in doubt is in the ledger, or
+ *       lies in a recording gap ({@code FollowHistoryTest#eachChangeHasItsTrueUserOrLiesInAGap}).
+ *   <li><b>A stalled connector holds no table lock.</b> {@code ChunkReader} takes and releases its lock within one
+ *       request, so a comparison blocks only DDL, for at most one chunk
+ *       ({@code FollowHistoryIT#aSuspendedFollowerKeepsNoLock}).
+ * </ol>
+ *
+ * <p><b>Threads.</b> The thread that calls {@code Connector#run} applies all changes, and makes all writes to BlockDB.
+ * {@code ChangeStream} has a reader thread, which also sends the confirmations, and {@code ChunkReader} reads the next
+ * chunk in a short-lived thread while the previous one is written. An advisory lock admits one connector of each name.
+ *
+ * <p><b>Tests.</b> {@code FollowHistoryTest} checks the whole history against {@code HistoryOracle} under random writes
+ * and migrations, and {@code FollowHistoryIT} does so while killing the connector. The rationale and the rejected
+ * alternatives are in docs/internals/decisions/follow.md.
  */
 @NullMarked
 package io.blockdb.postgres.follow;

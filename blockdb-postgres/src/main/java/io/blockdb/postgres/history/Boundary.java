@@ -12,31 +12,32 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The two neighbouring moments between which a condition becomes true.
+ * The two adjacent points in the ledger's history between which a condition becomes true.
  *
- * @param before the last moment without it; null if the first block has it
- * @param after the first moment with it
+ * @param before the last snapshot in which the condition is false; null if it already holds in the first block
+ * @param after the first snapshot in which the condition holds
  */
 record Boundary(@Nullable Cut before, Cut after) {
 
     private static final long DECISION_MICROS = TimeUnit.HOURS.toMicros(1);
 
-    /** Once it holds, it must hold at all later moments. */
+    /** A monotonic predicate on snapshots: once it holds, it must hold in all later snapshots. */
     interface Condition {
         boolean holdsAt(StoreSnapshot moment) throws IOException;
     }
 
-    /** The boundary at a block of a database without shards. */
+    /** Returns the boundary that the block at this height crosses, in a database without shards. */
     static Boundary at(long height) {
         return new Boundary(height == 0 ? null : new Cut(List.of(height - 1)), new Cut(List.of(height)));
     }
 
     /**
-     * Bisects the heights of one ledger. Shards have no common height, so with them it bisects the time, for which each
-     * step gives a cut that has no half batch.
+     * Finds the boundary by binary search over block heights. Shards have no common height, so a sharded database is
+     * searched by time instead. Each probe then reads a cross-shard snapshot, which never has half a batch.
      *
-     * @param end a moment at which the condition holds
-     * @param endMicros the time of the block with which it holds. With shards, a batch may be decided a little later
+     * @param end a snapshot in which the condition holds
+     * @param endMicros the timestamp of a block that makes the condition hold, in microseconds since the epoch. With
+     *     shards, its batch may be committed a little later
      */
     static Boundary find(Store store, Cut end, long endMicros, Condition condition) throws IOException {
         Boundary found = new Boundary(null, end);
@@ -44,15 +45,15 @@ record Boundary(@Nullable Cut before, Cut after) {
         long high = end.hasShards() ? endMicros + DECISION_MICROS : end.height(0);
         while (high - low > 1) {
             long middle = low + (high - low) / 2;
-            StoreSnapshot moment = end.hasShards() ? atTime(store, middle) : read(store, new Cut(List.of(middle)));
-            if (moment == null && middle > endMicros) {
-                high = middle; // in the future
-            } else if (moment != null && condition.holdsAt(moment)) {
+            StoreSnapshot snapshot = end.hasShards() ? atTime(store, middle) : read(store, new Cut(List.of(middle)));
+            if (snapshot == null && middle > endMicros) {
+                high = middle; // the probed time is in the future
+            } else if (snapshot != null && condition.holdsAt(snapshot)) {
                 high = middle;
-                found = new Boundary(found.before, moment.cut());
+                found = new Boundary(found.before, snapshot.cut());
             } else {
                 low = middle;
-                found = new Boundary(moment == null ? null : moment.cut(), found.after);
+                found = new Boundary(snapshot == null ? null : snapshot.cut(), found.after);
             }
         }
         return found;
@@ -66,7 +67,10 @@ record Boundary(@Nullable Cut before, Cut after) {
         return Task.await(store.read(ReadPoint.NOW.cut(cut)));
     }
 
-    /** Null before the first block, and in the future. */
+    /**
+     * Returns the snapshot at a time in microseconds since the epoch, or null if that time is before the first block or
+     * in the future.
+     */
     private static @Nullable StoreSnapshot atTime(Store store, long micros) throws IOException {
         try {
             return Task.await(store.read(ReadPoint.NOW.time(micros)));

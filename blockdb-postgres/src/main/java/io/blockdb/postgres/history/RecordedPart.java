@@ -32,11 +32,12 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One part of a source's transaction: its record, and the entries that the same batch wrote.
+ * One batch-sized part of a captured transaction, read back from the ledger: its transaction record, and the entries
+ * that the same batch wrote.
  *
- * <p>The record names only keys. A batch has no key twice, and has its rows before its records. So the part's entry of
- * a key is the last one before the record. With shards, sequences cannot be compared, but each batch has a moment of
- * its own.
+ * <p>The transaction record lists only keys. A batch writes no key twice, and writes its rows before its transaction
+ * records. The part's entry for a key is therefore the last one before the transaction record. Sequences of different
+ * shards cannot be compared, but in a sharded database each batch has a point in time of its own.
  */
 public final class RecordedPart {
 
@@ -48,10 +49,13 @@ public final class RecordedPart {
     private final byte[] json;
     private final Boundary boundary;
 
-    /** A value that a record had; its bytes are null if it was erased. */
+    /** A value that a record had. {@code bytes} is null if the value was erased. */
     public record Value(byte @Nullable [] bytes) {}
 
-    /** What the part did to a record. A value is null where the record was absent. */
+    /**
+     * The change that the transaction part made to one record. {@code before} is null if the record did not exist, and
+     * {@code after} if it was deleted.
+     */
     public record Row(
             TableName table,
             String key,
@@ -63,7 +67,11 @@ public final class RecordedPart {
         void accept(Row row) throws IOException;
     }
 
-    /** @param key one that {@link #keysOf} has returned */
+    /**
+     * Reads a transaction record, and locates the batch that wrote it.
+     *
+     * @param key a key that {@link #keysOf} has returned
+     */
     public RecordedPart(Store store, TableName transactions, byte[] key) throws IOException {
         this.store = store;
         Entry found = Boundary.now(store).get(transactions, key, EntryDetail.AUTHOR);
@@ -79,18 +87,21 @@ public final class RecordedPart {
                         store,
                         now,
                         found.requirePlace().timestamp(),
-                        moment -> moment.get(transactions, key, EntryDetail.VALUE) != null)
+                        snapshot -> snapshot.get(transactions, key, EntryDetail.VALUE) != null)
                 : Boundary.at(found.requirePlace().height());
     }
 
-    /** The keys of the records of all transactions with an id, in the order of the log. PostgreSQL reuses ids. */
-    public static List<byte[]> keysOf(StoreSnapshot moment, TableName transactions, long xid, Runnable goingOn)
+    /**
+     * Returns the keys of all transaction records with this transaction id, in WAL order. They may belong to several
+     * transactions, because PostgreSQL reuses ids after a wraparound.
+     */
+    public static List<byte[]> keysOf(StoreSnapshot snapshot, TableName transactions, long xid, Runnable checkCancelled)
             throws IOException {
         List<byte[]> keys = new ArrayList<>();
         Query query = Query.of(transactions).where("xid = " + xid).limit(1_000);
         byte[] next = null;
         do {
-            SearchResultPage page = moment.find(query.after(next), EntryDetail.KEY, goingOn);
+            SearchResultPage page = snapshot.find(query.after(next), EntryDetail.KEY, checkCancelled);
             page.hits().forEach(hit -> keys.add(hit.key()));
             next = page.next();
         } while (next != null);
@@ -99,8 +110,9 @@ public final class RecordedPart {
     }
 
     /**
-     * Whether an import has copied the record from another database, which has its entries. A follower stores a
-     * position before its first record, and a new one with each record. An import writes the position only once.
+     * Returns whether the transaction record was imported from another database, so that this ledger lacks the
+     * transaction's entries. A connector stores a position before its first transaction record, and a new one with each
+     * record, whereas an import writes the position only once.
      */
     public boolean isImported(TableName positions) throws IOException {
         Cut before = boundary.before();
@@ -123,7 +135,7 @@ public final class RecordedPart {
         return json;
     }
 
-    /** The author as the ledger has it, with a mark if there is one. */
+    /** Returns the part's author as stored in the ledger, including any attribution mark. */
     public Entry.Author author() {
         return Objects.requireNonNullElse(entry.author(), new Entry.Author("", null));
     }
@@ -132,7 +144,10 @@ public final class RecordedPart {
         return Author.parse(author().id()).describe(author().name());
     }
 
-    /** A field of the record: a text as it is, and anything else as JSON. Null if it is absent. */
+    /**
+     * Returns a top-level field of the transaction record: a string without its quotes, and any other value as JSON.
+     * Returns null if the field is absent.
+     */
     public @Nullable String detail(String name) throws IOException {
         try (JsonParser parser = JSON.createParser(json)) {
             parser.nextToken();
@@ -150,8 +165,8 @@ public final class RecordedPart {
     }
 
     /**
-     * Gives the users of a row, with an empty name for an unknown one. It gives none unless the transaction names
-     * several.
+     * Returns a function that lists the users who changed a row, with an empty name for an unknown user. The lists are
+     * empty unless the transaction has several users or an unknown one.
      */
     public Function<Row, List<String>> users() throws IOException {
         Map<List<String>, List<String>> byRow = new HashMap<>();
@@ -175,7 +190,7 @@ public final class RecordedPart {
         }
     }
 
-    /** Reads one row at a time. */
+    /** Passes each row that the part changed to the handler, reading one at a time. */
     public void forEachRow(RowHandler handler) throws IOException {
         ResponseFields rows = ResponseFields.parse(json).object("rows");
         StoreSnapshot after = Boundary.read(store, boundary.after());
@@ -207,7 +222,10 @@ public final class RecordedPart {
         return fromHistory(after, table, key);
     }
 
-    /** The block has further entries of the key. */
+    /**
+     * Finds the part's entry for a key in the key's history. This is needed if the same block has other entries for
+     * that key.
+     */
     private Row fromHistory(StoreSnapshot after, TableName table, String key) throws IOException {
         Revision earlier = null;
         Revision own = null;

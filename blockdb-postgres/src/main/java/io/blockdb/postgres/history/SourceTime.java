@@ -18,35 +18,40 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A time on the clock of a followed PostgreSQL, as in {@code --at source:TIME}.
+ * A time on the clock of a captured PostgreSQL database, as in {@code --at source:TIME}.
  *
- * <p>Each batch of a follower writes its position, with the highest commit time so far. That number never falls, so a
- * bisection finds the last moment of the ledger with only earlier commits. The follower ends its requests at each
- * second of the source, so that moment lacks no commit up to a whole second.
+ * <p>Each of a connector's batches writes its position, which includes the highest commit time so far. That value never
+ * decreases, so a binary search finds the last ledger snapshot without later commits. No write request of the connector
+ * spans two seconds of source time, so for a whole second that snapshot also has all earlier commits.
  *
- * @param follower its name; empty for the only follower of the database
+ * @param follower the connector's name; empty if the database has only one connector
+ * @param micros the source time, in microseconds since the epoch
  */
 public record SourceTime(String follower, long micros) {
 
-    /** The end of the name of a follower's table of positions. */
+    /** The suffix that, appended to a connector's name, gives the name of its position table. */
     private static final String POSITION_SUFFIX = "_position";
 
-    /** The key of the position in that table. */
+    /** The key under which a connector's position table stores the position. */
     private static final String POSITION_KEY = "position";
 
     /**
-     * What matters here of a position.
+     * The fields of a stored connector position that are needed to resolve a source time.
      *
-     * @param latest the highest commit time; 0 before the first
-     * @param exact false if release 0.3.0 wrote it, whose blocks span any number of seconds
-     * @param partial whether the ledger has only a part of the newest transaction
+     * @param latest the highest commit time so far, in microseconds since the epoch; 0 before the first commit
+     * @param exact false if release 0.3.0 wrote the position, because its blocks can span any number of source seconds
+     * @param inDoubt whether any table was awaiting its comparison
+     * @param partial whether the ledger has only some parts of the newest transaction
      */
     private record Reached(long latest, boolean exact, boolean inDoubt, boolean partial) {
 
         static final Reached NOTHING = new Reached(0, true, false, false);
     }
 
-    /** Returns the ledger's moment for this time, and warns if its records may differ from the rows of that time. */
+    /**
+     * Returns the ledger snapshot that has the source's commits up to this time, and warns if its records may differ
+     * from the rows of that time.
+     */
     public Cut resolve(Store store, Consumer<String> warnings) throws IOException {
         Cut now = Boundary.now(store).cut();
         StoreSnapshot present = Boundary.read(store, now);
@@ -64,7 +69,7 @@ public record SourceTime(String follower, long micros) {
                 store,
                 now,
                 last == null ? 0 : last.requirePlace().timestamp(),
-                moment -> reached(moment, table).latest() > micros);
+                snapshot -> reached(snapshot, table).latest() > micros);
         Cut before = boundary.before();
         check(
                 before == null ? Reached.NOTHING : reached(Boundary.read(store, before), table),
@@ -73,7 +78,10 @@ public record SourceTime(String follower, long micros) {
         return before == null ? now : before;
     }
 
-    /** The follower notices a migration only afterwards, so the next position counts too. */
+    /**
+     * Throws if no commit was recorded by the requested time, and warns if the records may be inexact. The next
+     * position is checked too, because the connector detects a migration only after the fact.
+     */
     private static void check(Reached then, Reached next, Consumer<String> warnings) {
         if (then.latest() == 0) {
             throw new UsageException("source: the connector has recorded no commit up to that time"
@@ -93,7 +101,7 @@ public record SourceTime(String follower, long micros) {
         List<String> names = new ArrayList<>();
         for (StoreSnapshot.Table table : present.tables(false)) {
             String name = table.info().name().toString();
-            // The name of a followed table has a dot, and that of a follower has none.
+            // The pattern rules out captured tables: their names contain a dot, and a connector's name does not.
             if (name.matches("\\w+" + POSITION_SUFFIX)
                     && position(present, table.info().name(), EntryDetail.VALUE) != null) {
                 names.add(name.substring(0, name.length() - POSITION_SUFFIX.length()));
@@ -109,13 +117,13 @@ public record SourceTime(String follower, long micros) {
         return follower.isEmpty() ? names.get(0) : follower;
     }
 
-    /** The position in a follower's table of positions, or null if it has none at that moment. */
-    static @Nullable Entry position(StoreSnapshot moment, TableName table, EntryDetail detail) throws IOException {
-        return moment.get(table, POSITION_KEY.getBytes(UTF_8), detail);
+    /** Returns the position entry in a connector's position table, or null if the snapshot has none. */
+    static @Nullable Entry position(StoreSnapshot snapshot, TableName table, EntryDetail detail) throws IOException {
+        return snapshot.get(table, POSITION_KEY.getBytes(UTF_8), detail);
     }
 
-    private static Reached reached(StoreSnapshot moment, TableName table) throws IOException {
-        Entry entry = position(moment, table, EntryDetail.VALUE);
+    private static Reached reached(StoreSnapshot snapshot, TableName table) throws IOException {
+        Entry entry = position(snapshot, table, EntryDetail.VALUE);
         byte[] value = entry == null ? null : entry.revision().value();
         if (value == null) {
             return Reached.NOTHING;

@@ -10,10 +10,11 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The parts that a {@link LedgerWriter} has not written yet. It packs them into batches, and chooses the batches of
- * each request, the <i>chain</i>. A chain never spans two seconds of the source's time.
+ * The transaction parts that a {@link LedgerWriter} has not written yet. It packs them into batches, and chooses the
+ * batches of each request. These are called a <i>chain</i>, because each is written only if its predecessor was. A
+ * chain never spans two seconds of source commit time.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class BatchQueue {
     private static final int CHAIN_MAX = 256;
@@ -25,13 +26,19 @@ final class BatchQueue {
     /** The keys of all parts that were added since the queue was last empty. */
     private final Set<RowKey> queuedKeys = new HashSet<>();
 
-    /** The weight of the same parts. */
+    /** The estimated size in bytes of all parts that were added since the queue was last empty. */
     private long queuedWeight;
 
-    /** How many batches the next request has. Other writers end a chain early, and its rest was then sent in vain. */
+    /**
+     * The maximum number of batches in the next request. It adapts, because another client's write ends a chain early,
+     * and the remaining batches must then be resent.
+     */
     private int chainLength = 2;
 
-    /** Parts that have one author, and no key twice. */
+    /**
+     * Consecutive transaction parts that are written as one atomic batch. They have the same author, and write no key
+     * twice.
+     */
     static final class Batch {
         final List<Part> parts = new ArrayList<>();
         final Set<RowKey> keys = new HashSet<>();
@@ -45,7 +52,7 @@ final class BatchQueue {
             return last().position().second();
         }
 
-        private boolean takes(Part part, int more) {
+        private boolean canAccept(Part part, int more) {
             return parts.get(0).author().equals(part.author())
                     && second() == part.position().second()
                     && keys.size() + parts.size() + part.rows().size() <= Part.ROWS_MAX
@@ -54,7 +61,11 @@ final class BatchQueue {
         }
     }
 
-    /** @param sharded whether the database has shards. Then each request has only one batch */
+    /**
+     * Creates an empty queue.
+     *
+     * @param sharded whether the database has shards, in which case each request has only one batch
+     */
     BatchQueue(boolean sharded) {
         this.sharded = sharded;
     }
@@ -63,12 +74,12 @@ final class BatchQueue {
         return batches.isEmpty();
     }
 
-    /** Whether the caller should write the queue now. */
+    /** Returns whether enough is queued that the caller should flush now. */
     boolean isFull() {
         return queuedWeight > WEIGHT_MAX;
     }
 
-    /** Whether a waiting part may write a key. */
+    /** Returns whether a queued part may write this key. */
     boolean mayWrite(RowKey key) {
         return queuedKeys.contains(key);
     }
@@ -77,10 +88,13 @@ final class BatchQueue {
         return Collections.unmodifiableList(batches);
     }
 
-    /** Adds a part. Returns those of its rows whose keys are new in the queue. */
+    /**
+     * Adds a part to the last batch, or to a new one. Returns those of its row writes whose keys were not queued
+     * before.
+     */
     List<RowWrite> add(Part part) {
         int weight = part.weight();
-        if (batches.isEmpty() || !batches.get(batches.size() - 1).takes(part, weight)) {
+        if (batches.isEmpty() || !batches.get(batches.size() - 1).canAccept(part, weight)) {
             batches.add(new Batch());
         }
         Batch batch = batches.get(batches.size() - 1);
@@ -97,7 +111,7 @@ final class BatchQueue {
         return withNewKeys;
     }
 
-    /** The first batches, as many as fit into a request. The queue must not be empty. */
+    /** Returns the oldest batches, as many as fit into one request. The queue must not be empty. */
     List<Batch> nextChain() {
         int length = 0;
         for (int writes = 0, weight = 0; !sharded && length < Math.min(chainLength, batches.size()); length++) {

@@ -26,30 +26,40 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A moment of the ledger, with the changes that the follower has yet to write in memory above it. */
+/**
+ * A ledger snapshot, overlaid in memory with the changes that the connector has yet to write. It lets the consistency
+ * check apply those changes without writing to BlockDB.
+ */
 public final class LedgerOverlay implements RowStore {
 
     private static final long BYTES_MAX = 64 << 20;
     private static final long PAGES_WEIGHT_MAX = 8 << 20;
     private static final int BYTES_OF_OBJECTS = 64;
 
-    private final StoreSnapshot moment;
+    private final StoreSnapshot snapshot;
     private final LedgerServer server;
     private final Map<RowKey, StoredRow> changed = new LinkedHashMap<>();
 
-    /** The last pages of the moment that were read ahead. An event under a reused key needs several. */
-    private final Map<RowKey, StoredRow> pages = new HashMap<>();
+    /**
+     * Records prefetched from the snapshot by recent lookups. More than one page is kept, because an event under a
+     * reused key needs several.
+     */
+    private final Map<RowKey, StoredRow> prefetched = new HashMap<>();
 
-    private long pagesWeight;
+    private long prefetchedWeight;
     private Position position;
     private long bytes;
     private long changes;
     private long lastCommit;
 
-    /** @param position the one of that moment */
-    public LedgerOverlay(LedgerServer server, StoreSnapshot moment, Position position) {
+    /**
+     * Creates an empty overlay.
+     *
+     * @param position the connector's position in that snapshot
+     */
+    public LedgerOverlay(LedgerServer server, StoreSnapshot snapshot, Position position) {
         this.server = server;
-        this.moment = moment;
+        this.snapshot = snapshot;
         this.position = position;
     }
 
@@ -57,7 +67,9 @@ public final class LedgerOverlay implements RowStore {
         return changes;
     }
 
-    /** The LSN of the last commit that is only in memory, or 0. */
+    /**
+     * Returns the commit LSN of the last transaction whose changes exist only in the overlay, or 0 if there is none.
+     */
     public long lastCommit() {
         return lastCommit;
     }
@@ -103,20 +115,20 @@ public final class LedgerOverlay implements RowStore {
     @Override
     public StoredRow get(RowKey key, Supplier<Stream<RowKey>> upcoming) throws IOException {
         if (inMemory(key) == null) {
-            if (pagesWeight > PAGES_WEIGHT_MAX) {
-                pages.clear();
-                pagesWeight = 0;
+            if (prefetchedWeight > PAGES_WEIGHT_MAX) {
+                prefetched.clear();
+                prefetchedWeight = 0;
             }
-            StoredRow.readAhead(server, moment.cut(), key, upcoming.get()).forEach((found, stored) -> {
-                pages.put(found, stored);
-                pagesWeight += found.weight() + stored.bytes();
+            StoredRow.readAhead(server, snapshot.cut(), key, upcoming.get()).forEach((found, stored) -> {
+                prefetched.put(found, stored);
+                prefetchedWeight += found.weight() + stored.bytes();
             });
         }
         return Objects.requireNonNull(inMemory(key));
     }
 
     private @Nullable StoredRow inMemory(RowKey key) {
-        return changed.getOrDefault(key, pages.get(key));
+        return changed.getOrDefault(key, prefetched.get(key));
     }
 
     @Override
@@ -130,7 +142,7 @@ public final class LedgerOverlay implements RowStore {
                 visitor.visit(key, stored);
             }
         }
-        StoredRow.readAll(server, moment.cut(), rest.stream(), visitor);
+        StoredRow.readAll(server, snapshot.cut(), rest.stream(), visitor);
     }
 
     @Override
@@ -143,7 +155,7 @@ public final class LedgerOverlay implements RowStore {
         });
         Iterator<Map.Entry<RowKey, StoredRow>> added =
                 above.entrySet().stream().filter(row -> row.getValue().exists()).iterator();
-        RowStore.Cursor below = RowStore.Cursor.of(moment, table, KeyRange.all());
+        RowStore.Cursor below = RowStore.Cursor.of(snapshot, table, KeyRange.all());
         return () -> {
             if (added.hasNext()) {
                 Map.Entry<RowKey, StoredRow> row = added.next();

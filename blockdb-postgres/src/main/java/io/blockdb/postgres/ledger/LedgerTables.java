@@ -23,25 +23,29 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
-/** Creates a follower's tables in BlockDB, and refuses those that it cannot use. */
+/** Creates a connector's tables in BlockDB, and rejects existing tables that it cannot use. */
 public record LedgerTables(LedgerServer server, ConnectorName name) {
 
-    /** A moment whose gets all see the same blocks. */
+    /**
+     * Returns a snapshot of the current state that is pinned to its block heights, so that all reads from it see the
+     * same blocks.
+     */
     public static StoreSnapshot fixedMoment(LedgerServer server) throws IOException {
-        StoreSnapshot moment = server.now();
-        moment.cut();
-        return moment;
+        StoreSnapshot snapshot = server.now();
+        snapshot.cut();
+        return snapshot;
     }
 
     /**
-     * Makes the tables ready for writing.
+     * Creates the missing ledger tables, and checks that the existing ones are usable. If the principal lacks the
+     * permission, the exception lists the commands for an administrator.
      *
-     * @param events for each followed table, whether it is an outbox
-     * @param own the tables that this follower has written before
-     * @param proved those that must be proved tables
+     * @param events the captured tables, each mapped to whether it is an outbox
+     * @param own the tables that this connector has written before
+     * @param proved the tables that must be proved tables
      */
     public void prepare(Map<TableName, Boolean> events, Set<TableName> own, Set<TableName> proved) throws IOException {
-        List<Step> refused = new ArrayList<>();
+        List<Step> forbidden = new ArrayList<>();
         for (Step step : plan(events, own, proved)) {
             try {
                 server.store().define(step.definition(), "");
@@ -49,13 +53,15 @@ public record LedgerTables(LedgerServer server, ConnectorName name) {
                 if (ErrorCode.of(e) != ErrorCode.FORBIDDEN) {
                     throw e;
                 }
-                refused.add(step);
+                forbidden.add(step);
             }
         }
-        requireNone(refused);
+        requireNone(forbidden);
     }
 
-    /** Throws as {@link #prepare} would, but changes nothing. */
+    /**
+     * Checks that the ledger tables can be set up, and throws what {@link #prepare} would, without changing anything.
+     */
     public void requirePreparable(Map<TableName, Boolean> events, Set<TableName> own, Set<TableName> proved)
             throws IOException {
         List<Step> steps = plan(events, own, proved);
@@ -71,7 +77,7 @@ public record LedgerTables(LedgerServer server, ConnectorName name) {
                                 .contains("admin")));
     }
 
-    /** A definition that BlockDB lacks, and the command with which an admin adds it. */
+    /** A table definition that BlockDB lacks, and the command with which an administrator can apply it. */
     private record Step(Operation definition, String command) {}
 
     private List<Step> plan(Map<TableName, Boolean> events, Set<TableName> own, Set<TableName> proved)
@@ -81,8 +87,8 @@ public record LedgerTables(LedgerServer server, ConnectorName name) {
         events.forEach((table, outbox) -> missing.put(table, outbox ? TablePolicy.WRITE_ONCE : TablePolicy.VERSIONED));
         missing.put(name.transactions(), TablePolicy.WRITE_ONCE);
         missing.put(name.position(), TablePolicy.VERSIONED);
-        StoreSnapshot moment = server.now();
-        List<StoreSnapshot.Table> existing = moment.tables(false);
+        StoreSnapshot snapshot = server.now();
+        List<StoreSnapshot.Table> existing = snapshot.tables(false);
         for (StoreSnapshot.Table table : existing) {
             TableName found = table.info().name();
             if (table.proved()) {
@@ -91,10 +97,11 @@ public record LedgerTables(LedgerServer server, ConnectorName name) {
             TablePolicy policy = missing.remove(found);
             if (policy != null) {
                 requireUsable(table, policy);
-                // An interrupted first start may have left the states and breaks of some tables beside no position.
+                // Tolerate a position table that has only table states and recording gaps: an interrupted first start
+                // can leave these without a position.
                 boolean unused = events.containsKey(found) ? !own.contains(found) : own.isEmpty();
-                if (unused && !(found.equals(name.position()) && hasOnlyTableStates(moment))) {
-                    requireUnused(moment, found, existing);
+                if (unused && !(found.equals(name.position()) && hasOnlyTableStates(snapshot))) {
+                    requireUnused(snapshot, found, existing);
                 }
             }
         }
@@ -122,8 +129,8 @@ public record LedgerTables(LedgerServer server, ConnectorName name) {
         }
     }
 
-    private boolean hasOnlyTableStates(StoreSnapshot moment) throws IOException {
-        RowStore.Cursor records = RowStore.Cursor.of(moment, name.position(), KeyRange.all());
+    private boolean hasOnlyTableStates(StoreSnapshot snapshot) throws IOException {
+        RowStore.Cursor records = RowStore.Cursor.of(snapshot, name.position(), KeyRange.all());
         RowStore.Row row = records.next();
         while (row != null
                 && Stream.of(Position.TABLE_PREFIX, SourceRecords.BREAKS_PREFIX)
@@ -148,12 +155,12 @@ public record LedgerTables(LedgerServer server, ConnectorName name) {
         }
     }
 
-    private void requireUnused(StoreSnapshot moment, TableName table, List<StoreSnapshot.Table> existing)
+    private void requireUnused(StoreSnapshot snapshot, TableName table, List<StoreSnapshot.Table> existing)
             throws IOException {
         FollowedTables ofOthers = new FollowedTables(
-                moment,
+                snapshot,
                 existing.stream().map(other -> other.info().name()).filter(other -> !other.equals(name.position())));
-        if (RowStore.Cursor.of(moment, table, KeyRange.all()).next() != null || ofOthers.contains(table)) {
+        if (RowStore.Cursor.of(snapshot, table, KeyRange.all()).next() != null || ofOthers.contains(table)) {
             throw FollowException.refusal(
                     "another writer uses BlockDB's table '" + table + "'",
                     "If that was this connector, specify its --name. Otherwise use another BlockDB database"

@@ -44,24 +44,25 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes parts in batches, and each exactly once. A batch depends on the position before it, and on each record that it
- * replaces. So neither a repeated request nor a second follower can write twice, and no erasure is overlooked. Batches
- * that wait in the {@link BatchQueue} go in one request, as a chain, and share their syncs.
+ * Writes transaction parts to the ledger in batches, each part exactly once. A batch is conditional on the connector's
+ * previous position, and on each record that it replaces (optimistic concurrency control). Neither a repeated request
+ * nor a second connector can therefore write twice, and no erasure is overlooked. Batches that wait in the
+ * {@link BatchQueue} are sent in one request, and share their fsyncs.
  *
- * <p>A request never spans two seconds of the source's time. So for each second, some block of the ledger has exactly
- * the transactions up to it.
+ * <p>A request never spans two seconds of source commit time. For each second, some block of the ledger therefore ends
+ * with exactly the transactions up to that second.
  *
- * <p>The follower's state changes only in a request of its own, after all parts that wait. So each waiting part has the
- * stored state, and a doubt is durable before the changes that it concerns.
+ * <p>The connector's state changes only in a separate request, after all queued parts are written. Each queued part
+ * therefore has the stored state, and a table is durably in doubt before the affected changes are written.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class LedgerWriter implements RowStore {
 
     private static final int CACHE_WEIGHT_MAX = 8 << 20;
     private static final int ATTEMPTS = 5;
 
-    /** How much of the tables' states one batch takes. */
+    /** The approximate limit on the bytes of table states in one batch. */
     private static final int STATES_WEIGHT_MAX = 2 << 20;
 
     private final LedgerServer server;
@@ -69,29 +70,47 @@ public final class LedgerWriter implements RowStore {
     private final FollowProgress progress;
     private final RowKey positionKey;
     private final boolean sharded;
-    private final OwnRecords own;
+    private final OwnRecords ownRecords;
 
-    /** What the ledger probably has, without values. A wrong guess fails a condition. */
+    /**
+     * The sequence and erasure status that each key probably has in the ledger, without values. It supplies the
+     * conditions of writes, so an outdated entry only makes a condition fail.
+     */
     private final Map<RowKey, StoredRow> cache = new HashMap<>();
 
-    /** The records that changes were judged by, as they will be once the queue is written. */
+    /**
+     * Recently read or written records with their values, as they will be once the queue is flushed. The old rows of
+     * changes are checked against these.
+     */
     private final Map<RowKey, Recent> recent = new HashMap<>();
 
     private final BatchQueue queue;
     private long cacheWeight;
     private long recentWeight;
-    private long sequence;
+    /** The sequence of the stored position's entry, on which the next batch is conditional. */
+    private long positionSequence;
+
     private boolean assumesNewEventKeys;
 
-    /** Null until it is needed. Empty without authentication, when writers cannot be told apart. */
+    /**
+     * The principal as which the connector is authenticated. Null until first needed, and empty without authentication,
+     * when writers cannot be told apart.
+     */
     private @Nullable String principal;
 
     private @Nullable Position position;
 
-    /** @param own whether this writer has given it its value */
+    /**
+     * A cached record with its value.
+     *
+     * @param own whether this writer wrote the value
+     */
     private record Recent(StoredRow stored, boolean own) {}
 
-    /** The ledger is not as this writer knows it. A new writer can go on from there. */
+    /**
+     * Thrown when the ledger differs from what this writer expected, for example after a lost response or another
+     * client's write. The caller can recover by creating a new writer, which rereads the position.
+     */
     public static final class OvertakenException extends IOException {
         private static final long serialVersionUID = 1L;
 
@@ -109,17 +128,17 @@ public final class LedgerWriter implements RowStore {
         this.name = name;
         this.progress = progress;
         positionKey = new RowKey(name.position(), Position.KEY);
-        StoreSnapshot moment = LedgerTables.fixedMoment(server);
-        sharded = moment.cut().hasShards();
+        StoreSnapshot snapshot = LedgerTables.fixedMoment(server);
+        sharded = snapshot.cut().hasShards();
         queue = new BatchQueue(sharded);
-        sequence = StoredRow.read(moment, positionKey).sequence();
-        position = Position.read(moment, name.position());
-        own = new OwnRecords(name, moment);
+        positionSequence = StoredRow.read(snapshot, positionKey).sequence();
+        position = Position.read(snapshot, name.position());
+        ownRecords = new OwnRecords(name, snapshot);
     }
 
     /**
-     * Saves the lookup of each event's key. The caller must answer an {@link OvertakenException} with a writer that
-     * looks them up.
+     * Skips the lookup of each event's key, on the assumption that it is unused. After an {@link OvertakenException},
+     * the caller must continue with a new writer that does look the keys up.
      */
     public void assumeNewEventKeys() {
         assumesNewEventKeys = true;
@@ -140,8 +159,9 @@ public final class LedgerWriter implements RowStore {
     }
 
     /**
-     * When a shard last may have lost blocks; 0 if none has. The position can then have survived its rows, so the slot
-     * shows no gap. A single ledger loses both together.
+     * Returns the last time at which a shard may have lost blocks, in microseconds since the epoch, or 0 if none has.
+     * The position can survive the loss of rows in another shard, so the slot would show no gap. An unsharded ledger
+     * loses position and rows together.
      */
     public long lastLoss() throws IOException {
         return sharded
@@ -166,15 +186,18 @@ public final class LedgerWriter implements RowStore {
         }
     }
 
-    /** Lets the next change of a row be judged without a request, and without ending the chain. */
+    /**
+     * Caches the records as a part will leave them, so that the next change of the same row needs neither a lookup nor
+     * a flush.
+     */
     private void predict(Part part) {
         Map<RowKey, Recent> after = new HashMap<>();
         for (RowWrite row : part.rows()) {
             if (assumesNewEventKeys && row.mode() == RowWrite.Mode.EVENT && !recent.containsKey(row.key())) {
-                // A new event's key is rarely read again. If it is, get first writes the queue.
+                // Do not cache a new event, whose key is rarely read again. If it is, get() flushes the queue first.
                 continue;
             }
-            Write write = row.resolve(guess(row.key()), guess(row.origin()), new Notes());
+            Write write = row.resolve(cachedOrAbsent(row.key()), cachedOrAbsent(row.origin()), new Notes());
             if (write != null) {
                 StoredRow stored = StoredRow.of(StoredRow.PENDING, write.value());
                 after.put(row.key(), new Recent(stored, !stored.erased()));
@@ -184,8 +207,11 @@ public final class LedgerWriter implements RowStore {
         recent.putAll(after);
     }
 
-    /** If an erasure makes it wrong, the write's condition fails, and the next attempt withholds the value. */
-    private StoredRow guess(RowKey key) {
+    /**
+     * Returns the cached record of a key, or {@link StoredRow#ABSENT}. If an erasure has made it outdated, the write's
+     * condition fails, and the retry withholds the value.
+     */
+    private StoredRow cachedOrAbsent(RowKey key) {
         Recent known = recent.get(key);
         return known == null ? StoredRow.ABSENT : known.stored();
     }
@@ -239,7 +265,7 @@ public final class LedgerWriter implements RowStore {
                 cacheWeight += found.weight();
             });
         }
-        return guess(key);
+        return cachedOrAbsent(key);
     }
 
     @Override
@@ -255,7 +281,7 @@ public final class LedgerWriter implements RowStore {
         if (queue.mayWrite(key)) {
             flush();
         }
-        // Only a single get says who wrote a record.
+        // A bulk lookup does not return authors, so read this record with a single get.
         Entry entry = server.now().get(key.table(), key.bytes(), EntryDetail.AUTHOR);
         StoredRow stored = entry == null ? StoredRow.ABSENT : StoredRow.of(entry.revision());
         Entry.Author author = entry == null ? null : entry.author();
@@ -263,7 +289,7 @@ public final class LedgerWriter implements RowStore {
         return writer.isEmpty() || writer.equals(principal) ? stored : stored.withoutValue();
     }
 
-    /** Forgets all values. Then no erased one stays in memory, and a foreign write is noticed. */
+    /** Drops all cached values, so that no erased value stays in memory, and other clients' writes are noticed. */
     public void forgetValues() {
         recent.clear();
         recentWeight = 0;
@@ -289,7 +315,9 @@ public final class LedgerWriter implements RowStore {
         store(position().with(next));
     }
 
-    /** Writes what is queued, and a position that belongs to no part. */
+    /**
+     * Flushes the queue, and then stores a position, with any change of state, that is not tied to a transaction part.
+     */
     public void store(Position next) throws IOException {
         flush();
         if (!next.equals(position)) {
@@ -297,26 +325,35 @@ public final class LedgerWriter implements RowStore {
         }
     }
 
-    /** The same, for a position that has every change up to a time of the source. */
+    /**
+     * Flushes the queue, and then stores a position with a new watermark: the ledger has every change up to the source
+     * time {@code micros}.
+     */
     public void storeReached(Position next, long micros) throws IOException {
         flush();
         storeEarlierBreaks();
-        own.reach(micros);
+        ownRecords.reach(micros);
         changeState(next, null);
     }
 
-    /** Lets the following positions and breaks have the time that was reached at an earlier LSN. */
+    /**
+     * Rewinds the watermark to the one recorded before the connector read past {@code lsn}. Subsequent positions and
+     * recording gaps use that earlier time.
+     */
     public void takeReachedTimeBackTo(long lsn) throws IOException {
         storeEarlierBreaks();
-        own.reach(TableBreaks.reachedAt(server, name.position(), lsn));
+        ownRecords.reach(TableBreaks.reachedAt(server, name.position(), lsn));
     }
 
-    /** Records that a table should be followed, but cannot be added yet. */
+    /** Opens a recording gap for a table that should be captured, but cannot be added yet. */
     public void storeWaiting(String table) throws IOException {
         storeBreaks(table, TableBreaks::beforeLoad);
     }
 
-    /** Records that a table in doubt has missed changes at an unknown time. The break ends with the doubt. */
+    /**
+     * Opens a recording gap for a table in doubt that has missed changes at an unknown time. The gap ends with the
+     * table's comparison.
+     */
     public void storeUndatedGap(TableName table) throws IOException {
         storeBreaks(table.toString(), TableBreaks::withUndatedGap);
     }
@@ -324,12 +361,12 @@ public final class LedgerWriter implements RowStore {
     private void storeBreaks(String table, UnaryOperator<TableBreaks> change) throws IOException {
         flush();
         storeEarlierBreaks();
-        commitInBatches(own.changedBreaks(table, change));
+        commitInBatches(ownRecords.changedBreaks(table, change));
     }
 
     private void storeEarlierBreaks() throws IOException {
-        own.beginRequest();
-        commitInBatches(own.earlierBreaks(server, position));
+        ownRecords.beginRequest();
+        commitInBatches(ownRecords.earlierBreaks(server, position));
     }
 
     private void commitInBatches(List<Write> writes) throws IOException {
@@ -348,7 +385,10 @@ public final class LedgerWriter implements RowStore {
         changeState(next, new Part(next, kind, "", 1, true, details, Author.NONE, List.of(), new Notes()));
     }
 
-    /** Writes a part of a comparison. It may change the state of its own table. */
+    /**
+     * Writes one part of a table comparison, with the connector as author. The position {@code next} may change the
+     * state of the compared table.
+     */
     public void record(
             Position next,
             String kind,
@@ -360,7 +400,7 @@ public final class LedgerWriter implements RowStore {
             throws IOException {
         flush();
         storeEarlierBreaks();
-        String key = Part.keyAt(next, sequence + 1);
+        String key = Part.keyAt(next, positionSequence + 1);
         enqueue(new Part(
                 next,
                 kind,
@@ -375,7 +415,10 @@ public final class LedgerWriter implements RowStore {
         rows.forEach(row -> recent.remove(row.key()));
     }
 
-    /** Records that the ledger may lack changes. A gap begins an epoch. */
+    /**
+     * Writes a gap record, which says that the ledger may lack changes, and stores the position. This starts a new
+     * epoch in the keys of transaction records.
+     */
     public void recordGap(Position next, String cause) throws IOException {
         assert !hasQueued() : "the position would leave out the parts that wait";
         Map<String, String> details = Map.of(
@@ -388,21 +431,25 @@ public final class LedgerWriter implements RowStore {
     }
 
     /**
-     * Writes a position with its state. The states of thousands of tables need several batches. The last one has the
-     * record of the source and that of the part, so a restart before it does the same work again.
+     * Writes a position with its changed state, and optionally the transaction record of {@code part}. The states of
+     * thousands of tables need several batches. Only the last batch has the new position, the source's state and the
+     * transaction record, so after a crash before it the work is repeated.
      */
     private void changeState(Position next, @Nullable Part part) throws IOException {
         storeEarlierBreaks();
-        List<Write> writes = commitAllButLastBatch(own.changedTables(position, next));
-        writes.addAll(own.changedSource(position, next));
+        List<Write> writes = commitAllButLastBatch(ownRecords.changedTables(position, next));
+        writes.addAll(ownRecords.changedSource(position, next));
         if (part != null) {
-            writes.add(own.record(Part.keyAt(next, sequence + 1), part, Set.of(), part.notes()));
+            writes.add(ownRecords.record(Part.keyAt(next, positionSequence + 1), part, Set.of(), part.notes()));
         }
         commit(next, writes);
         position = next;
     }
 
-    /** Returns the writes that are left. */
+    /**
+     * Commits state writes in size-limited batches, except for the last batch, whose writes it returns for the caller
+     * to commit.
+     */
     private List<Write> commitAllButLastBatch(List<Write> states) throws IOException {
         List<Write> writes = new ArrayList<>();
         int weight = 0;
@@ -418,18 +465,22 @@ public final class LedgerWriter implements RowStore {
         return writes;
     }
 
-    /** @param at null only before the first position */
+    /**
+     * Commits writes as one batch, together with a conditional write of the position.
+     *
+     * @param at the position to write; null only before the first position is stored
+     */
     private void commit(@Nullable Position at, List<Write> writes) throws IOException {
         List<Write> all = new ArrayList<>(writes);
         if (at != null) {
-            all.add(0, own.position(at, sequence));
+            all.add(0, ownRecords.position(at, positionSequence));
         }
         try {
             long first = server.execute(IdempotentWriter.call(all, Author.NONE, true))
                     .commit()
                     .sequence();
-            sequence = at == null ? sequence : first;
-            own.committed(all);
+            positionSequence = at == null ? positionSequence : first;
+            ownRecords.committed(all);
         } catch (RefusedException e) {
             throw new OvertakenException(Refusals.requireConflict(e));
         }
@@ -459,7 +510,10 @@ public final class LedgerWriter implements RowStore {
                 (key, stored) -> cache.put(key, stored.withoutValue()));
     }
 
-    /** Writes at least the first batch, and takes what is written from the queue. */
+    /**
+     * Writes at least the first batch of a request, and removes the written batches from the queue. After a conflict it
+     * rereads the records and retries, unless the stored position has changed.
+     */
     private void write(List<Batch> chain) throws IOException {
         for (int attempt = 1; ; attempt++) {
             try {
@@ -468,7 +522,7 @@ public final class LedgerWriter implements RowStore {
             } catch (RefusedException e) {
                 RefusedException conflict = Refusals.requireConflict(e);
                 if (attempt == ATTEMPTS
-                        || StoredRow.read(server.now(), positionKey).sequence() != sequence) {
+                        || StoredRow.read(server.now(), positionKey).sequence() != positionSequence) {
                     throw new OvertakenException(conflict);
                 }
                 chain.forEach(batch -> batch.keys.forEach(cache::remove));
@@ -479,34 +533,36 @@ public final class LedgerWriter implements RowStore {
 
     private void attempt(List<Batch> chain) throws IOException {
         load(chain);
-        own.beginRequest();
+        ownRecords.beginRequest();
         Map<RowKey, StoredRow> pending = new HashMap<>();
         List<BulkCalls.Batch> requests = new ArrayList<>();
         Position before = position;
         for (Batch batch : chain) {
-            requests.add(resolve(batch, before, requests.isEmpty() ? sequence : null, pending));
+            requests.add(resolve(batch, before, requests.isEmpty() ? positionSequence : null, pending));
             before = batch.last().position();
         }
         List<Long> sequences = send(requests);
         queue.removeWritten(sequences.size(), chain.size());
         for (int i = 0; i < sequences.size(); i++) {
-            sequence = sequences.get(i);
+            positionSequence = sequences.get(i);
             position = chain.get(i).last().position();
             remember(chain.get(i), requests.get(i).writes());
         }
     }
 
     /**
-     * The position comes first, because with shards only the first key's sequence is reported. The records of the parts
-     * come last, because a chain needs a unique key there.
+     * Builds the conditional writes of one batch. The position comes first, because with shards only the first key's
+     * sequence is reported. The transaction records come last, because the server makes the next batch conditional on
+     * the last put, whose key must be unique.
      *
-     * @param pending what the request writes before this batch; gets the rows of this one
+     * @param expected the sequence that the stored position must have; null for all but the request's first batch
+     * @param pending the rows that earlier batches of the request write. This batch's rows are added
      */
     private BulkCalls.Batch resolve(
             Batch batch, @Nullable Position before, @Nullable Long expected, Map<RowKey, StoredRow> pending)
             throws OvertakenException {
         Position next = batch.last().position();
-        List<Write> writes = new ArrayList<>(List.of(own.position(next, expected)));
+        List<Write> writes = new ArrayList<>(List.of(ownRecords.position(next, expected)));
         List<Write> records = new ArrayList<>();
         Function<RowKey, StoredRow> known = key -> pending.getOrDefault(key, Objects.requireNonNull(cache.get(key)));
         for (Part part : batch.parts) {
@@ -523,16 +579,19 @@ public final class LedgerWriter implements RowStore {
                 }
             }
             pending.putAll(written);
-            records.add(own.record(part.key(), part, written.keySet(), notes));
+            records.add(ownRecords.record(part.key(), part, written.keySet(), notes));
             progress.warnOf(notes);
         }
-        writes.addAll(own.changedTables(before, next));
-        writes.addAll(own.changedSource(before, next));
+        writes.addAll(ownRecords.changedTables(before, next));
+        writes.addAll(ownRecords.changedSource(before, next));
         writes.addAll(records);
         return new BulkCalls.Batch(writes, batch.last().author());
     }
 
-    /** Returns the first sequence of each batch that was written. */
+    /**
+     * Sends the batches in one request, and returns the first sequence of each batch that was written. The server may
+     * write only a prefix of them.
+     */
     private List<Long> send(List<BulkCalls.Batch> chain) throws IOException {
         BulkCalls.Batch first = chain.get(0);
         try {
@@ -548,17 +607,17 @@ public final class LedgerWriter implements RowStore {
         }
     }
 
-    /** Caches the rows of the batch that was written last. */
+    /** Updates the caches and the progress counters for the batch that was just written. */
     private void remember(Batch batch, List<Write> writes) {
         batch.keys.forEach(cache::remove);
-        own.committed(writes);
+        ownRecords.committed(writes);
         int rows = 0;
         for (Write write : writes) {
             RowKey key = new RowKey(write.table(), write.key());
             if (batch.keys.contains(key)) {
                 rows++;
                 if (!sharded && !batch.last().kind().equals(Part.COPY)) {
-                    expect(key, StoredRow.of(sequence + rows, write.value()));
+                    expect(key, StoredRow.of(positionSequence + rows, write.value()));
                 }
             }
         }

@@ -30,43 +30,50 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds the writes to the follower's own two tables, with the tags by which lists for people leave them out. A tag
- * covers the value that it replaces, so this keeps the values of the table of positions. After a foreign write one tag
- * is wrong, and that entry only stays visible.
+ * Builds the writes to the connector's position table and transaction table. Routine values get a {@link Bookkeeping}
+ * tag, which hides them from {@code log} and the console. A tag's checksum covers the replaced value, so this class
+ * caches the values of the position table. After another client's write one tag is wrong, which merely leaves that
+ * entry visible.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class OwnRecords {
 
     private final ConnectorName name;
     private final Map<String, byte @Nullable []> stored = new HashMap<>();
 
-    /** The values of the request that is being built. */
+    /** The position table's values that the request under construction will write, by key. */
     private final Map<String, byte @Nullable []> pending = new HashMap<>();
 
-    /** The ledger has every change of the source up to this time; 0 if the position does not say. */
-    private long reached;
+    /**
+     * The watermark: the ledger has every change up to this source time, in microseconds since the epoch. 0 if none is
+     * recorded.
+     */
+    private long watermarkMicros;
 
-    /** Whether the stored states may be of an older release, which keeps no breaks. */
+    /** Whether the stored table states may come from an older release, which does not record gaps. */
     private boolean lacksBreaks;
 
-    OwnRecords(ConnectorName name, StoreSnapshot moment) throws IOException {
+    OwnRecords(ConnectorName name, StoreSnapshot snapshot) throws IOException {
         this.name = name;
-        RowStore.Cursor cursor = RowStore.Cursor.of(moment, name.position(), KeyRange.all());
+        RowStore.Cursor cursor = RowStore.Cursor.of(snapshot, name.position(), KeyRange.all());
         for (RowStore.Row row = cursor.next(); row != null; row = cursor.next()) {
             stored.put(row.key().text(), row.stored().value());
         }
         byte[] position = stored.get(Position.KEY);
-        reached = position == null ? 0 : ResponseFields.parse(position).number("reached", 0);
-        lacksBreaks = position != null && reached == 0;
+        watermarkMicros = position == null ? 0 : ResponseFields.parse(position).number("reached", 0);
+        lacksBreaks = position != null && watermarkMicros == 0;
     }
 
-    /** Lets the following positions carry a time of the source. The ledger must have all changes up to it. */
+    /** Sets the watermark that subsequent positions carry. The ledger must have all changes up to this source time. */
     void reach(long micros) {
-        reached = micros;
+        watermarkMicros = micros;
     }
 
-    /** The breaks that an older release has left unrecorded. They must be written before any state changes. */
+    /**
+     * Returns the writes for the recording gaps that an older release left unrecorded, derived from the history of the
+     * table states. They must be committed before any state changes.
+     */
     List<Write> earlierBreaks(LedgerServer server, @Nullable Position at) throws IOException {
         List<Write> writes = new ArrayList<>();
         if (lacksBreaks && at != null && !at.state().legacy()) {
@@ -79,7 +86,10 @@ final class OwnRecords {
         return writes;
     }
 
-    /** The record of a table's breaks, if a function changes it. */
+    /**
+     * Applies a function to a table's recording gaps, and returns the write that stores the result, or no write if
+     * nothing changed.
+     */
     List<Write> changedBreaks(String table, UnaryOperator<TableBreaks> change) {
         String key = SourceRecords.BREAKS_PREFIX + table;
         TableBreaks known = TableBreaks.parse(pending.getOrDefault(key, stored.get(key)));
@@ -87,19 +97,23 @@ final class OwnRecords {
         return next.equals(known) ? List.of() : List.of(tagged(key, next.toJson(), null));
     }
 
-    /** Forgets the writes that were built, but not committed. */
+    /** Begins a new request, discarding the values of writes that were built but not committed. */
     void beginRequest() {
         pending.clear();
     }
 
-    /** @param expected the sequence that the position must have; null inside a chain */
+    /**
+     * Returns the write that stores a position with the current watermark.
+     *
+     * @param expected the sequence that the stored position must have; null for all but the first batch of a request
+     */
     Write position(Position position, @Nullable Long expected) {
-        return tagged(Position.KEY, position.toJson(reached), expected);
+        return tagged(Position.KEY, position.toJson(watermarkMicros), expected);
     }
 
     /**
-     * The states of the tables that differ between two positions. Each follows its breaks, so no state is durable
-     * without them.
+     * Returns the writes for the table states that differ between two positions. Each is preceded by the table's
+     * changed recording gaps, so no state becomes durable without them.
      */
     List<Write> changedTables(@Nullable Position before, Position next) {
         Map<TableName, TableState> old = before == null || before.state().legacy()
@@ -107,8 +121,9 @@ final class OwnRecords {
                 : before.state().tables();
         List<Write> writes = new ArrayList<>();
         if (!next.state().tables().equals(old)) {
-            long confirmed = reached > 0 ? reached : Position.checkedBefore(next.latest());
-            // A comparison ends with a watermark, whose commit gives the time. A takeover has none.
+            long confirmed = watermarkMicros > 0 ? watermarkMicros : Position.checkedBefore(next.latest());
+            // The time at which gaps end. A comparison ends after a WAL marker, whose commit time is in the position.
+            // An upgrade from 0.3.0 has no marker, and uses the local clock.
             long now = before != null && before.state().legacy()
                     ? ChronoUnit.MICROS.between(Instant.EPOCH, Instant.now())
                     : next.latest();
@@ -123,7 +138,7 @@ final class OwnRecords {
         return writes;
     }
 
-    /** The state of the source, if it differs between two positions. */
+    /** Returns the write for the source's state if it differs between two positions, and otherwise no write. */
     List<Write> changedSource(@Nullable Position before, Position next) {
         if (before != null && next.state().equals(before.state())) {
             return List.of();
@@ -142,7 +157,7 @@ final class OwnRecords {
         return new Write(name.position(), bytes, value, 0, 0, expected);
     }
 
-    /** The record of a part, in the table of transactions. */
+    /** Returns the write of a part's transaction record, tagged as bookkeeping if the part is routine. */
     Write record(String key, Part part, Set<RowKey> written, Notes notes) {
         byte[] bytes = key.getBytes(UTF_8);
         byte[] json = part.toJson(written, notes);
@@ -155,7 +170,10 @@ final class OwnRecords {
                 null);
     }
 
-    /** Whether the entries of a part's rows say all that people must see. Only an end user can carry a mark. */
+    /**
+     * Returns whether a part's transaction record may be hidden from listings, because the entries of its rows already
+     * show everything of interest. They can show an attribution mark only if the author has an end user.
+     */
     private static boolean isRoutine(Part part, Notes notes) {
         return (part.kind().equals(Part.COMMIT) || part.kind().equals(Part.COPY))
                 && !part.details().containsKey("users")
@@ -164,7 +182,7 @@ final class OwnRecords {
                         || (part.author().hasEndUser() && notes.keys().keySet().equals(Set.of(Notes.Kind.DOUBTFUL))));
     }
 
-    /** Takes note of a batch that the ledger has. */
+    /** Updates the cached values of the position table after a batch was committed. */
     void committed(List<Write> writes) {
         TableName table = name.position();
         for (Write write : writes) {

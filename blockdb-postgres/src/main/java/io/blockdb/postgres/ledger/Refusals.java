@@ -8,12 +8,14 @@ import io.blockdb.postgres.rows.RowFormat;
 import io.blockdb.postgres.source.FollowException;
 import java.util.List;
 
-/** What a follower does when BlockDB refuses a batch. */
+/** Classifies and explains the errors with which BlockDB rejects a connector's batch. */
 final class Refusals {
 
     private Refusals() {}
 
-    /** Throws a refusal, unless another attempt may succeed. */
+    /**
+     * Returns the exception if it reports a write conflict, after which a retry may succeed, and otherwise throws it.
+     */
     static RefusedException requireConflict(RefusedException refusal) {
         if (refusal.reason() != RefusedException.Reason.CONDITION_FAILED
                 && refusal.reason() != RefusedException.Reason.TABLE_CHANGED) {
@@ -22,7 +24,11 @@ final class Refusals {
         return refusal;
     }
 
-    /** The log keeps a refused row, so correcting it in PostgreSQL does not help. */
+    /**
+     * Converts the violation of a constraint or unique index into an error that tells the operator to remove it.
+     * Correcting the row in PostgreSQL would not help, because the rejected version stays in the WAL. Other exceptions
+     * are returned unchanged.
+     */
     static RuntimeException explained(RefusedException refusal, List<Write> writes) {
         boolean rule = refusal.reason() == RefusedException.Reason.RULE_VIOLATED;
         if (!rule && refusal.reason() != RefusedException.Reason.DUPLICATE_VALUE) {
@@ -40,7 +46,10 @@ final class Refusals {
                         + ", and start the connector again");
     }
 
-    /** A placeholder can break a rule that the row itself keeps. */
+    /**
+     * Names a rejected write's record for an error message. It points out a placeholder value, which can violate a
+     * constraint that the real row satisfies.
+     */
     private static String describe(Write write) {
         byte[] value = write.value();
         boolean placeholder = value != null && (StoredRow.of(0, value).erased() || RowFormat.isIncomplete(value));

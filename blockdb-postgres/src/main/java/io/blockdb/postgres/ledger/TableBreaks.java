@@ -27,13 +27,16 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The times in which a table's changes may be missing, oldest first. Only the last break can lack its end. Apart from
- * {@link #withUndatedGap}, they follow from the table's states, so the states that release 0.4.0 has stored give the
- * earlier ones.
+ * The recording gaps (<i>breaks</i>) of one table: the intervals in which its changes may be missing, oldest first.
+ * Only the last gap can be open-ended. Except for {@link #withUndatedGap}, gaps are derived from the table's successive
+ * states, so earlier gaps can be reconstructed from the states that release 0.4.0 stored.
  */
 record TableBreaks(List<Span> all) {
 
-    /** Further ones join the oldest breaks, so that the record stays small. */
+    /**
+     * The maximum number of gaps stored for a table. Beyond that, the oldest gaps after the first are merged, so that
+     * the record stays small.
+     */
     private static final int COUNT_MAX = 100;
 
     static TableBreaks parse(byte @Nullable [] json) {
@@ -44,7 +47,7 @@ record TableBreaks(List<Span> all) {
         return SourceRecords.encodeBreaks(all);
     }
 
-    /** Null if the ledger gets each change of a table in this state. */
+    /** Returns the kind of recording gap that a table in this state has, or null if the ledger gets all its changes. */
     private static @Nullable Kind kindOf(TableState state) {
         Doubt doubt = state.doubt();
         if (state.status() != TableState.Status.FOLLOWED) {
@@ -59,14 +62,17 @@ record TableBreaks(List<Span> all) {
         };
     }
 
-    /** The breaks of a table that should be followed, but is not yet. */
+    /**
+     * Returns the gaps of a table that should be captured but is not yet. If it has none, it gets an open gap for its
+     * initial load.
+     */
     TableBreaks beforeLoad() {
         return all.isEmpty() ? new TableBreaks(List.of(new Span(Kind.LOAD, 0, 0, 0))) : this;
     }
 
     /**
-     * The breaks once rows differ for no known reason. Nothing says since when, so the gap begins where the last break
-     * has ended.
+     * Returns these gaps plus an open one, for rows that differ from their records for no known reason. The start is
+     * unknown, so the new gap begins where the last one ended. A gap that is already open is kept instead.
      */
     TableBreaks withUndatedGap() {
         Span last = all.isEmpty() ? null : all.get(all.size() - 1);
@@ -79,16 +85,19 @@ record TableBreaks(List<Span> all) {
     }
 
     /**
-     * The breaks after a change of the state. A break begins at the last confirmed time, and not at its discovery. It
-     * ends when a comparison has made the records whole again.
+     * Returns the gaps after a change of the table's state. A gap begins at the last time the table was known to be in
+     * sync, not at its discovery. It ends when a comparison has resynchronised the records.
      *
-     * @param confirmed the ledger has all changes of the source up to this time, except in tables that are in doubt
+     * @param confirmed the source time up to which the ledger has all changes, except in tables that are in doubt, in
+     *     microseconds since the epoch
+     * @param now the time at which an open gap ends, if it does
      */
     TableBreaks after(@Nullable TableState before, TableState next, long confirmed, long now) {
         List<Span> spans = new ArrayList<>(all);
         Kind kind = kindOf(next);
         if (spans.isEmpty()) {
-            // Otherwise release 0.3.0 or another database has the earlier states.
+            // The first gap is normally the initial load. If the table was loaded before, by release 0.3.0 or into
+            // another database, its past is unconfirmed.
             spans.add(new Span(kind == Kind.LOAD || !next.wasPublished() ? Kind.LOAD : Kind.UNCONFIRMED, 0, 0, 0));
         }
         Span last = spans.get(spans.size() - 1);
@@ -106,7 +115,7 @@ record TableBreaks(List<Span> all) {
         return new TableBreaks(spans);
     }
 
-    /** The stored breaks of a table, and those of the states that an older release has written since. */
+    /** Returns a table's stored gaps, plus those implied by the states that an older release has written since. */
     static TableBreaks derive(LedgerServer server, TableName positions, TableName table) throws IOException {
         Entry stored =
                 server.now().get(positions, (SourceRecords.BREAKS_PREFIX + table).getBytes(UTF_8), EntryDetail.PLACE);
@@ -130,7 +139,10 @@ record TableBreaks(List<Span> all) {
         return breaks;
     }
 
-    /** Null for the write of somebody else, which has stopped the follower until it was undone. */
+    /**
+     * Parses the table state in an entry. Returns null if the entry has no valid state: another client wrote it, which
+     * stopped the connector until it was undone.
+     */
     private static @Nullable TableState stateIn(Entry entry) {
         byte[] json = entry.revision().value();
         try {
@@ -145,9 +157,9 @@ record TableBreaks(List<Span> all) {
     }
 
     /**
-     * The source's time that the follower had confirmed before it read beyond an LSN; at least 1. It bisects the
-     * ledger's time. The LSNs of an earlier log can only make the result too early, and a break never begins before the
-     * end of the last one.
+     * Returns the watermark that the connector had recorded before it read past an LSN, in microseconds since the epoch
+     * and at least 1. It uses binary search over ledger time. LSNs from an earlier WAL history can only make the result
+     * too early, which is harmless because a gap never begins before the previous one ends.
      */
     static long reachedAt(LedgerServer server, TableName positions, long lsn) throws IOException {
         byte[] key = Position.KEY.getBytes(UTF_8);
@@ -173,7 +185,9 @@ record TableBreaks(List<Span> all) {
         return Math.max(1, last.number("reached", Position.checkedBefore(last.number("latest", 0))));
     }
 
-    /** It has no fields if there was no position then. */
+    /**
+     * Returns the connector's position at a ledger time, as JSON. The object is empty if there was no position then.
+     */
     private static ResponseFields positionAt(LedgerServer server, TableName positions, long time) throws IOException {
         StoreSnapshot then = Task.await(server.store().read(ReadPoint.NOW.time(time)));
         byte[] position =

@@ -9,20 +9,23 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Compares the columns that a copy lists for a table with the values of the ledgers. Of two columns that want the same
- * name, the earlier one gets it. So a false order shows other values under that name. Shards arrive in any order, so
- * the order of each ledger is a true one.
+ * Checks the view columns that the mirror's catalog lists for a table against the fields in the ledger's values. If two
+ * columns would get the same name, the earlier one gets it, so a tampered order would show other values under that
+ * name. Entries of different shards arrive in any order, so the order of any one ledger is accepted.
  */
 final class ColumnCheck {
-    /** Stands for the columns of an erased value, which may have been any. No field has this name in PostgreSQL. */
+    /**
+     * A placeholder for the unknown columns of an erased value. Its field name is a NUL, which no field can have in
+     * PostgreSQL.
+     */
     private static final FieldColumn ERASED = new FieldColumn("\0", FieldColumn.SqlType.TEXT);
 
-    /** For each ledger, the place of each column in the order of their first values. */
-    private final Map<String, Map<FieldColumn, Integer>> places = new HashMap<>();
+    /** For each ledger, each column's index in order of first appearance. */
+    private final Map<String, Map<FieldColumn, Integer>> firstSeenOrder = new HashMap<>();
 
-    /** Takes the fields of the next entry of a ledger. */
+    /** Adds the field columns of a ledger's next entry. */
     void add(String ledger, List<FieldColumn> fields, boolean erased) {
-        Map<FieldColumn, Integer> known = places.computeIfAbsent(ledger, first -> new LinkedHashMap<>());
+        Map<FieldColumn, Integer> known = firstSeenOrder.computeIfAbsent(ledger, first -> new LinkedHashMap<>());
         for (FieldColumn column : erased ? List.of(ERASED) : fields) {
             if (known.size() < MirroredTable.FIELD_COLUMNS_MAX) {
                 known.putIfAbsent(column, known.size());
@@ -31,20 +34,21 @@ final class ColumnCheck {
     }
 
     private boolean mayPrecede(FieldColumn earlier, FieldColumn later) {
-        return places.values().stream()
+        return firstSeenOrder.values().stream()
                 .anyMatch(known ->
                         known.getOrDefault(earlier, Integer.MAX_VALUE) < known.getOrDefault(later, Integer.MAX_VALUE));
     }
 
     /**
-     * Reports the columns that lack their name or their place.
+     * Reports the columns that are missing from the mirrored table, or have lost their name or their slot to another
+     * column.
      *
-     * @param doubts takes those that an erased value can explain
+     * @param doubts receives the discrepancies that an erased value could explain, instead of {@code findings}
      */
     void compare(MirroredTable copy, Consumer<String> findings, Consumer<String> doubts) {
         List<FieldColumn> found = copy.columns();
         List<FieldColumn> wanted = new ArrayList<>();
-        places.values().forEach(known -> wanted.addAll(known.keySet()));
+        firstSeenOrder.values().forEach(known -> wanted.addAll(known.keySet()));
         for (FieldColumn column :
                 wanted.stream().distinct().filter(each -> !each.equals(ERASED)).toList()) {
             String subject = "table '" + copy.name() + "', the " + column.type() + " column of the field '"

@@ -9,12 +9,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rows that the copy had marked as erased before a rebuild. A restored ledger may have their values again, and
- * these must not reach PostgreSQL.
+ * Remembers which rows of the mirror were marked as erased before a {@code --rebuild}. A restored ledger may have their
+ * values again, and these must not reach PostgreSQL.
  *
- * <p>A rebuild commits many times, and may be killed. So a mark waits in the table {@code _erased}, until the
- * transaction that copies its row. It has the row's key and time, because a restored ledger gives lost sequences to
- * other entries.
+ * <p>A rebuild commits many times, and may be killed. Each erasure mark is therefore kept in the table {@code _erased}
+ * until the transaction that copies its row again. A mark includes the row's key and time, because a restored ledger
+ * reuses lost sequences for other entries.
  */
 final class ErasedRows {
     private static final int PAGE_ROWS = 1_000;
@@ -22,14 +22,21 @@ final class ErasedRows {
     private final SqlSession sql;
     private final String marks;
 
-    /** For each table and ledger. The sequences of a ledger rise, so a page is read once. */
+    /**
+     * The current page of erasure marks for each table and ledger. A ledger's sequences only increase, so each page is
+     * read once.
+     */
     private final Map<List<String>, Page> pages = new HashMap<>();
 
     private final Map<MirroredTable, List<Long>> taken = new HashMap<>();
 
     private record Row(long sequence, long micros, String key) {}
 
-    /** @param last the page has all marks up to this sequence */
+    /**
+     * A range of erasure marks read from {@code _erased}: the sequence of each row's erasure.
+     *
+     * @param last the sequence up to which, inclusive, the page has all marks
+     */
     private record Page(Map<Row, Long> erasures, long last) {}
 
     ErasedRows(SqlSession sql, String schema) {
@@ -37,7 +44,7 @@ final class ErasedRows {
         this.marks = SqlSession.identifier(schema) + "._erased";
     }
 
-    /** Saves the marks of a table that this transaction is about to empty. */
+    /** Saves the erasure marks of a table that the current transaction is about to truncate. */
     void save(MirroredTable table) throws SQLException {
         sql.execute("""
                 CREATE TABLE IF NOT EXISTS %s (name text, _sequence bigint, _time timestamptz, _key text COLLATE "C",
@@ -48,8 +55,8 @@ final class ErasedRows {
     }
 
     /**
-     * The erasure with which a row was marked, or null. The caller must copy the row before it calls
-     * {@link #deleteTaken}.
+     * Returns the sequence of the erasure with which a row was marked before the rebuild, or null. The caller must copy
+     * the row before it calls {@link #deleteTaken}.
      */
     @Nullable
     Long take(MirroredTable table, String ledger, long sequence, long micros, String key) throws SQLException {
@@ -70,7 +77,7 @@ final class ErasedRows {
         if (sql.value("SELECT to_regclass(?)", marks).isEmpty()) {
             return new Page(Map.of(), Long.MAX_VALUE);
         }
-        // Shards share sequences, so a page must not end among the marks of one.
+        // Different shards use the same sequence numbers, so a page must include all marks of its last sequence.
         List<List<String>> rows =
                 sql.run("""
                 SELECT _sequence, (extract(epoch FROM _time) * 1000000)::int8, _key, _erasure FROM %1$s
@@ -86,7 +93,7 @@ final class ErasedRows {
         return new Page(erasures, rows.size() < PAGE_ROWS ? Long.MAX_VALUE : last);
     }
 
-    /** Deletes the marks that are in their rows again. */
+    /** Deletes from {@code _erased} the marks whose rows have been copied again. */
     void deleteTaken() throws SQLException {
         for (Map.Entry<MirroredTable, List<Long>> table : taken.entrySet()) {
             sql.run(

@@ -6,10 +6,13 @@ import io.blockdb.postgres.sql.SqlSession;
 import java.util.Locale;
 import java.util.function.Predicate;
 
-/** The column that shows a field wherever it has one type. */
+/**
+ * A column of the mirror's views, which shows one top-level JSON field in the rows where that field has one particular
+ * type.
+ */
 record FieldColumn(String field, SqlType type) {
 
-    /** The type of a column, and the types of JSON that it shows. */
+    /** The SQL type of a view column, with the JSON types that it shows. */
     enum SqlType {
         NUMERIC("'number'"),
         TEXT("'string'"),
@@ -28,14 +31,20 @@ record FieldColumn(String field, SqlType type) {
         }
     }
 
-    /** The SQL that computes it. It is NULL if the field is absent or has another type. */
+    /**
+     * Returns the SQL expression that computes the column from {@code _value}. It yields NULL if the field is absent or
+     * has another type.
+     */
     String expression() {
         String name = SqlSession.literal(field);
         return "CASE WHEN jsonb_typeof(_value -> %s) IN (%s) THEN (_value %s %s)::%s END"
                 .formatted(name, type.jsonTypes, type == SqlType.TEXT ? "->>" : "->", name, type);
     }
 
-    /** A name that PostgreSQL accepts and no other column has: that of the field, if possible. */
+    /**
+     * Returns a column name that PostgreSQL accepts and that is not taken: the field's name if possible, and otherwise
+     * one with the type or a hash appended.
+     */
     String name(Predicate<String> taken) {
         String name = field.isEmpty() || taken.test(field) ? field + "_" + type : field;
         while (taken.test(name) || name.getBytes(UTF_8).length > SqlSession.NAME_BYTES_MAX) {

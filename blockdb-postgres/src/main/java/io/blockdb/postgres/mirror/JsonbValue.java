@@ -15,10 +15,11 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A value as JSON that PostgreSQL accepts. NUL and lone surrogates become U+FFFD, and a number that {@code numeric} may
- * not hold becomes a text. So one odd field does not take a record's amounts out of the sums.
+ * A record's value, converted to JSON that PostgreSQL's {@code jsonb} accepts. NUL and lone surrogates become U+FFFD,
+ * and a number that {@code numeric} might not hold becomes a string. One unusual field therefore does not hide the
+ * record's other fields from queries.
  *
- * @param fields the first fields of an object, except those that are null
+ * @param fields the top-level fields of an object that are not null, up to a limit
  */
 record JsonbValue(String json, List<FieldColumn> fields) {
 
@@ -37,7 +38,7 @@ record JsonbValue(String json, List<FieldColumn> fields) {
                     .build())
             .build();
 
-    /** Converts a value. Returns null if it is not JSON, or is nested too deeply. */
+    /** Converts a record's value. Returns null if the value is not JSON, or is nested too deeply. */
     static @Nullable JsonbValue of(byte[] value) {
         String text = Utf8.decode(value);
         if (text == null) {
@@ -66,7 +67,10 @@ record JsonbValue(String json, List<FieldColumn> fields) {
         }
     }
 
-    /** Copies a token, and returns the type of the value that it begins. */
+    /**
+     * Copies one JSON token, and returns the column type of the value that it begins. Returns null for a JSON null, a
+     * field name or a closing bracket.
+     */
     private static FieldColumn.@Nullable SqlType copy(JsonToken token, JsonParser in, JsonGenerator out)
             throws IOException {
         String text = in.getText();
@@ -92,16 +96,16 @@ record JsonbValue(String json, List<FieldColumn> fields) {
 
     private static String storable(String text) {
         for (int i = 0; i < text.length(); i++) {
-            if (isRefused(text.charAt(i))) {
+            if (isUnstorable(text.charAt(i))) {
                 StringBuilder replaced = new StringBuilder();
-                text.codePoints().forEach(point -> replaced.appendCodePoint(isRefused(point) ? 0xfffd : point));
+                text.codePoints().forEach(point -> replaced.appendCodePoint(isUnstorable(point) ? 0xfffd : point));
                 return replaced.toString();
             }
         }
         return text;
     }
 
-    private static boolean isRefused(int point) {
+    private static boolean isUnstorable(int point) {
         return point == 0 || (point >= Character.MIN_SURROGATE && point <= Character.MAX_SURROGATE);
     }
 }

@@ -16,15 +16,19 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Copies the feed over one connection to PostgreSQL. Rows and position commit together, and only between batches. So
- * after any failure a new instance continues at the position that it finds.
+ * Replicates BlockDB's change stream to PostgreSQL over one connection. Rows and stream position are committed in the
+ * same transaction, and only at batch boundaries. After any failure, a new instance therefore resumes at the stored
+ * position.
  */
 final class Mirror {
 
     private static final long COMMIT_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
     private static final long IDLE_COMMIT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    /** A change of a view waits for running reports, and all new reports wait behind it. So it gives up soon. */
+    /**
+     * The lock timeout for replacing a view. The replacement waits for running queries, and all new queries queue
+     * behind it, so it gives up quickly.
+     */
     private static final int VIEW_WAIT_MILLIS = 100;
 
     private final LedgerServer server;
@@ -34,13 +38,16 @@ final class Mirror {
     private final MirrorProgress progress;
     private final List<MirroredTable> tables = new ArrayList<>();
 
-    /** The number of fields that the views of a table show. */
-    private final Map<MirroredTable, Integer> shown = new HashMap<>();
+    /** For each table, the number of field columns that its views currently have. */
+    private final Map<MirroredTable, Integer> shownColumns = new HashMap<>();
 
     private final Set<MirroredTable> busyViews = new HashSet<>();
     private long copied;
 
-    /** The old position may lie inside a batch that goes on in a new table. So the first commit waits for the end. */
+    /**
+     * Whether new tables were backfilled to the stored position. That position may lie inside a batch that continues in
+     * a new table, so the first commit waits until the stream has caught up.
+     */
     private boolean backfilled;
 
     Mirror(LedgerServer server, SqlSession sql, String schema, MirrorProgress progress) {
@@ -56,7 +63,10 @@ final class Mirror {
         return copied;
     }
 
-    /** Creates what the schema lacks, and opens the feed at the position of the copy. Commits none of this. */
+    /**
+     * Creates the missing tables and views, and opens the change stream at the mirror's stored position. These changes
+     * are not committed yet.
+     */
     MirrorFeed prepare(List<TableName> names, boolean rebuild) throws IOException, SQLException {
         catalog.lock();
         List<String> known = catalog.tableNames();
@@ -81,7 +91,7 @@ final class Mirror {
                 sql.execute(table.defineViews("CREATE OR REPLACE", table) + "; TRUNCATE " + table.entries());
             }
             tables.add(table);
-            shown.put(table, table.shownColumns(sql));
+            shownColumns.put(table, table.shownColumns(sql));
         }
         MirrorPosition position = rebuild ? null : catalog.position();
         if (position == null && !rebuild && !known.isEmpty()) {
@@ -94,7 +104,7 @@ final class Mirror {
         return new MirrorFeed(server, tables, position, progress);
     }
 
-    /** Brings new tables to the position of the others. */
+    /** Copies the entries of newly added tables up to the position that the other tables have reached. */
     private void backfill(List<MirroredTable> added, MirrorPosition position) throws IOException, SQLException {
         RowWriter rows = new RowWriter(sql, added, new ErasedRows(sql, schema), progress::warning);
         try (MirrorFeed feed = new MirrorFeed(server, added, null, progress)) {
@@ -109,9 +119,9 @@ final class Mirror {
     }
 
     /**
-     * Copies entries until something fails.
+     * Copies entries from the change stream and commits them periodically, until a failure occurs.
      *
-     * @param once whether to return at the end of the feed
+     * @param once whether to return on reaching the position at which the ledgers ended when the stream was opened
      * @param committed runs after each commit
      */
     void follow(MirrorFeed feed, boolean once, Runnable committed) throws IOException, SQLException {
@@ -158,10 +168,10 @@ final class Mirror {
     private void commit(MirrorPosition position, long lag) throws SQLException {
         for (MirroredTable table : tables) {
             int columns = table.columns().size();
-            if (shown.getOrDefault(table, 0) < columns) {
+            if (shownColumns.getOrDefault(table, 0) < columns) {
                 catalog.saveTable(table);
                 if (sql.executeWithin(VIEW_WAIT_MILLIS, table.defineViews("CREATE OR REPLACE", table))) {
-                    shown.put(table, columns);
+                    shownColumns.put(table, columns);
                     busyViews.remove(table);
                 } else if (busyViews.add(table)) {
                     progress.note("table '" + table.name()

@@ -8,8 +8,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a schema says about its copy: the position in {@code _mirror}, and the tables with their columns in
- * {@code _tables}.
+ * The mirror's metadata in its PostgreSQL schema: the change stream position in {@code _mirror}, and the mirrored
+ * tables with their columns in {@code _tables}.
  */
 final class MirrorCatalog {
 
@@ -31,7 +31,10 @@ final class MirrorCatalog {
         return !sql.value("SELECT to_regclass(?)", state).isEmpty();
     }
 
-    /** Becomes the only writer for as long as the connection lasts, and creates the catalog if there is none. */
+    /**
+     * Takes the advisory lock that makes this connection the schema's only mirror until it closes. Creates the schema
+     * and the metadata tables if they are missing.
+     */
     void lock() throws SQLException {
         long key = Long.parseLong(sql.value("SELECT hashtextextended(?, 0)", state));
         if (!sql.lockWithin(LOCK_WAIT_MILLIS, key)) {
@@ -40,7 +43,7 @@ final class MirrorCatalog {
                     SqlSession.LOCK_NOT_AVAILABLE);
         }
         sql.commit();
-        // IF NOT EXISTS would need the right to create schemas.
+        // Check first, because CREATE SCHEMA IF NOT EXISTS needs the CREATE privilege even if the schema exists.
         if (sql.value("SELECT oid FROM pg_namespace WHERE nspname = ?", schema).isEmpty()) {
             sql.execute("CREATE SCHEMA " + SqlSession.identifier(schema));
         }
@@ -52,7 +55,7 @@ final class MirrorCatalog {
         }
     }
 
-    /** The position up to which all tables are copied; null if there is none. */
+    /** Returns the change stream position up to which all tables are mirrored, or null if none is stored. */
     @Nullable
     MirrorPosition position() throws SQLException {
         String id = sql.value("SELECT position FROM " + state + " WHERE position ~ '^[0-9a-f.-]+$'");
@@ -73,7 +76,7 @@ final class MirrorCatalog {
                 .toList();
     }
 
-    /** A table with the columns that were saved for it, if any. */
+    /** Returns a mirrored table with the field columns stored for it in {@code _tables}, if any. */
     MirroredTable table(TableName name) throws SQLException {
         MirroredTable table = new MirroredTable(schema, name);
         String query = "SELECT field, type FROM " + tables

@@ -17,33 +17,40 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * Compares a copy with the ledger. It builds the copy again as temporary objects, and lets PostgreSQL compare the two
- * in one snapshot. So it changes nothing, and a mirror may run meanwhile.
+ * Implements {@code mirror --check}: compares the mirror with the ledger. It rebuilds the mirror as temporary objects,
+ * and has PostgreSQL compare the two in one snapshot. It changes nothing, so a mirror may be running meanwhile.
  */
 final class MirrorCheck implements Report {
 
     private static final int ROWS_LISTED = 100;
 
-    /** All that decides what a query of a table or view returns. Indexes and grants are the user's. */
+    /**
+     * Selects everything in a table's or view's definition that affects query results. Indexes and grants are left to
+     * the user, and are not compared.
+     */
     private static final String RELATION = """
             SELECT relkind, relrowsecurity, pg_get_viewdef(oid), EXISTS (SELECT FROM pg_inherits WHERE inhparent = c.oid),
                 ARRAY(SELECT (attname, atttypid, atttypmod, attcollation)::text FROM pg_attribute
                     WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped ORDER BY attnum)::text
             FROM pg_class c WHERE oid = to_regclass(?)""";
 
-    /** Also other functions of the same name, because a call might choose one of them. */
+    /** Selects the definition of a function and of all its overloads, because a call might resolve to one of them. */
     private static final String FUNCTION = """
             SELECT to_jsonb(p) - '{oid,pronamespace,proowner,proacl,procost,prorows}'::text[] FROM pg_proc p
             WHERE (proname, pronamespace) = (SELECT proname, pronamespace FROM pg_proc WHERE oid = to_regprocedure(?))""";
 
-    /** The tables of entries that exist, whatever {@code _tables} lists, and the names within their names. */
+    /**
+     * Selects the schema's {@code _NAME_entries} tables, each with its {@code NAME}, whether or not {@code _tables}
+     * lists them.
+     */
     private static final String TABLES = """
             SELECT relname, substring(relname FROM '^_(.+)_entries$') FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
             WHERE nspname = ? AND relname ~ '^_.+_entries$' AND relkind NOT IN ('i', 'I') ORDER BY 1""";
 
     /**
-     * The first rows that differ, with their number and that of the values that the ledger has erased after the
-     * position of the copy. Values are compared as text, because 1.0 equals 1.00 in jsonb.
+     * Selects the first rows that differ between the mirror and its rebuilt copy. Each result row also has the total
+     * number of differences, and the number of values that the ledger erased after the mirror's position. Values are
+     * compared as text, because 1.0 equals 1.00 in jsonb.
      */
     private static final String ROWS = """
             WITH compared AS (
@@ -140,7 +147,10 @@ final class MirrorCheck implements Report {
         }
     }
 
-    /** Compares the definitions of two objects, and returns whether they are equal. */
+    /**
+     * Compares the definitions of two database objects with a catalog query, adds a finding if they differ, and returns
+     * whether they are equal.
+     */
     private boolean compare(String query, String kind, String found, String expected) throws SQLException {
         List<List<String>> definition = sql.run(query, found);
         boolean equal = definition.equals(sql.run(query, expected));

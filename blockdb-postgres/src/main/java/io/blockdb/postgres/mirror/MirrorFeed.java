@@ -17,17 +17,24 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The entries of some tables and all erasures, in one stream. So an erasure never overtakes its value. */
+/**
+ * The change stream that a mirror consumes: the entries of the mirrored tables and all erasures. They share one stream,
+ * so an erasure never arrives before the value that it erases.
+ */
 final class MirrorFeed implements AutoCloseable {
 
     static final TableName ERASURES = TableName.of("_erasures");
 
-    /** It fails after this time without a server. */
-    private static final long PATIENCE_NANOS = TimeUnit.MINUTES.toNanos(1);
+    /** How long the stream may be disconnected from the server before {@link #poll} fails. */
+    private static final long DISCONNECT_TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    /** Takes the entries of {@link #replay}. */
+    /** Receives the entries that {@link #replay} reads. */
     interface EntryHandler {
-        /** @param copied whether the entry is before the position of the copy */
+        /**
+         * Handles one entry of a mirrored table.
+         *
+         * @param copied whether the entry precedes the mirror's position, so that the mirror should already have it
+         */
         void accept(String ledger, WatchedEntry entry, boolean copied) throws SQLException;
     }
 
@@ -51,12 +58,16 @@ final class MirrorFeed implements AutoCloseable {
     private final List<String> ledgers;
     private final LedgerServer.Watch watch;
 
-    /** The ledgers whose last entry has not ended its batch. */
+    /** The ledgers whose last received entry was not the last of its batch. */
     private final Set<String> openBatches = new HashSet<>();
 
     private long connectedAt = System.nanoTime();
 
-    /** @param after the position of the copy, or null to begin with the first entry */
+    /**
+     * Opens the change stream, and notes where the ledgers currently end.
+     *
+     * @param after the mirror's position, or null to begin with the first entry
+     */
     MirrorFeed(
             LedgerServer server, List<MirroredTable> mirrored, @Nullable MirrorPosition after, MirrorProgress progress)
             throws IOException {
@@ -64,7 +75,8 @@ final class MirrorFeed implements AutoCloseable {
         this.progress = progress;
         this.tables = Stream.concat(mirrored.stream().map(MirroredTable::name), Stream.of(ERASURES))
                 .toList();
-        // A read makes a follower catch up. Otherwise it could look like a ledger that has lost entries.
+        // A read makes a Raft follower catch up with its leader. A lagging follower could otherwise look like a ledger
+        // that has lost entries.
         server.now().entries();
         try (LedgerServer.Watch newest = open(server, tables, null, null, progress)) {
             this.end = position(newest);
@@ -76,7 +88,7 @@ final class MirrorFeed implements AutoCloseable {
         this.watch = open(server, tables, 0L, after, progress);
     }
 
-    /** Opens a watch, and waits for its position. */
+    /** Opens a change stream, and waits for its first event, which carries its position. */
     private static LedgerServer.Watch open(
             LedgerServer server,
             List<TableName> tables,
@@ -122,17 +134,17 @@ final class MirrorFeed implements AutoCloseable {
         return new MirrorPosition(Objects.requireNonNull(watch.lastEventId()));
     }
 
-    /** The position after the last entry. */
+    /** Returns the stream's position after the last entry received. */
     MirrorPosition position() {
         return position(watch);
     }
 
-    /** Where the ledgers ended when this feed began. */
+    /** Returns the position at which the ledgers ended when this stream was opened. */
     MirrorPosition end() {
         return end;
     }
 
-    /** The ids of the ledgers, by shard. */
+    /** Returns the ledger ids, in shard order. */
     List<String> ledgers() {
         return ledgers;
     }
@@ -149,14 +161,14 @@ final class MirrorFeed implements AutoCloseable {
         return watch.isConnected();
     }
 
-    /** The next entry, or null if there is none for a moment. */
+    /** Returns the next entry, or null if none arrives within a short wait. */
     @Nullable
     WatchedEntry poll() throws IOException {
         WatchedEntry watched = watch.poll(progress::note);
         if (isConnected()) {
             connectedAt = System.nanoTime();
-        } else if (System.nanoTime() - connectedAt > PATIENCE_NANOS) {
-            server.now().entries(); // Throws the reason, unless the server is back.
+        } else if (System.nanoTime() - connectedAt > DISCONNECT_TIMEOUT_NANOS) {
+            server.now().entries(); // Throws the connection error, unless the server is back.
         }
         if (watched == null) {
             return null;
@@ -179,8 +191,8 @@ final class MirrorFeed implements AutoCloseable {
     }
 
     /**
-     * Reads the entries of the tables up to the {@link #end}. Fails if the ledgers do not have the position of the
-     * copy.
+     * Passes the mirrored tables' entries to the handler, up to {@link #end} or the mirror's position {@code copy},
+     * whichever is later. Fails if that position is not in the ledgers' history.
      */
     void replay(MirrorPosition copy, EntryHandler handler) throws IOException, SQLException {
         open(server, tables, null, copy, progress).close();

@@ -24,20 +24,29 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
-/** Copies some tables into one schema of PostgreSQL, or checks that copy. */
+/**
+ * Implements the {@code mirror} command: replicates some BlockDB tables into one PostgreSQL schema, or checks that
+ * replica.
+ */
 public final class MirrorJob {
     private final LedgerServer server;
     private final PostgresUrl url;
     private final String schema;
     private final List<TableName> names;
 
-    /** Whether anything was committed. Before that, a failure probably is a mistake in the arguments. */
+    /**
+     * Whether anything has been committed. Until then failures are not retried, because they probably come from wrong
+     * arguments.
+     */
     private boolean started;
 
-    /** The last failure since the last commit. */
+    /**
+     * The message of the last failure reported since the last commit, so that it is not repeated; empty if there is
+     * none.
+     */
     private String reported = "";
 
-    /** Refuses tables that the server does not have, or that the user may not read. */
+    /** Creates the job. Throws if the server lacks one of the tables, or the principal may not read it. */
     public MirrorJob(LedgerServer server, PostgresUrl url, String schema, List<TableName> names) throws IOException {
         requireTables(server, names);
         this.server = server;
@@ -46,7 +55,7 @@ public final class MirrorJob {
         this.names = names;
     }
 
-    /** Refuses names that no copy can have. It asks no server. */
+    /** Rejects schema and table names that cannot be mirrored, without contacting either server. */
     public static void requireNames(String schema, List<TableName> names) {
         if (schema.isEmpty() || schema.getBytes(UTF_8).length > SqlSession.NAME_BYTES_MAX || schema.startsWith("pg_")) {
             throw new UsageException("--schema must have 1 to 63 bytes, and must not begin with pg_");
@@ -76,7 +85,7 @@ public final class MirrorJob {
                 throw new UsageException("the server has no table '" + name + "' that you may read"
                         + (nearest == null ? "" : " (did you mean '" + nearest + "'?)"));
             }
-            // A missing right must show before --rebuild empties the copy.
+            // Try a read, so that a missing permission is found before --rebuild empties the mirror.
             try (ScanCursor first =
                     server.now().scan(new StoreScan(name, KeyRange.all(), EntryDetail.KEY, false, false, 1))) {
                 first.next();
@@ -92,7 +101,10 @@ public final class MirrorJob {
         }
     }
 
-    /** Copies, and starts again after a failure that may pass. Returns a sentence for the user. */
+    /**
+     * Replicates the tables, reconnecting after transient failures unless {@code once} is set. Returns a message for
+     * the user.
+     */
     public String copy(boolean once, boolean rebuild, Reporter reporter) throws IOException, SQLException {
         MirrorProgress progress = new MirrorProgress(reporter);
         for (; ; ) {
@@ -108,19 +120,20 @@ public final class MirrorJob {
             } catch (SQLException e) {
                 retry(e, !once && SqlSession.isTransient(e), url + ": " + SqlSession.message(e), progress);
             } catch (CallException e) {
-                // After a conflict, a new start tells a follower that lags from a ledger that has lost entries.
+                // Retry after a conflict too: reopening the stream distinguishes a lagging Raft follower from a ledger
+                // that has lost entries.
                 ApiProblem problem = e.problem();
-                boolean passing = problem == null
+                boolean retryable = problem == null
                         ? e.kind() != CallException.Kind.UNUSABLE
                         : problem.isTransient() || e.code() == ErrorCode.CONFLICT || problem.status() > 500;
-                retry(e, !once && passing, String.valueOf(e.getMessage()), progress);
+                retry(e, !once && retryable, String.valueOf(e.getMessage()), progress);
             }
         }
     }
 
-    private <E extends Exception> void retry(E failure, boolean passing, String message, MirrorProgress progress)
+    private <E extends Exception> void retry(E failure, boolean retryable, String message, MirrorProgress progress)
             throws E {
-        if (!passing || !started) {
+        if (!retryable || !started) {
             throw failure;
         }
         if (!message.equals(reported)) {

@@ -5,25 +5,26 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
- * A position in the feed of all ledgers.
+ * A position in the change stream, across all shards.
  *
- * @param eventId the ledgers, their sequences in hex with dots between them, and a hash of their blocks
+ * @param eventId the server's event id, {@code LEDGERS-SEQUENCES-HASH}: the combined ledger ids, each shard's next
+ *     sequence in hexadecimal with dots between them, and a hash of their blocks
  */
 record MirrorPosition(String eventId) {
 
-    /** The sequence of the next entry, by shard. */
+    /** Returns the sequence of the next entry in each shard. */
     long[] sequences() {
         return Stream.of(eventId.split("-")[1].split("\\."))
                 .mapToLong(hex -> Long.parseLong(hex, 16))
                 .toArray();
     }
 
-    /** The id of the ledger, if there is only one. */
+    /** Returns the ledger's id. The result is meaningful only if the database has a single ledger. */
     String ledger() {
         return eventId.split("-")[0];
     }
 
-    /** The number of entries before it, in all tables. */
+    /** Returns the number of entries before this position, in all tables and shards. */
     long entries() {
         return LongStream.of(sequences()).sum();
     }

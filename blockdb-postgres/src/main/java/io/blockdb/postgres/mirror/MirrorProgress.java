@@ -3,7 +3,7 @@ package io.blockdb.postgres.mirror;
 import io.blockdb.postgres.Reporter;
 import io.blockdb.text.CountFormat;
 
-/** What a mirror tells its user while it runs: a status line, and notes above it. */
+/** The progress output of a running mirror: a status line, with notes and warnings above it. */
 final class MirrorProgress {
 
     private final Reporter reporter;
@@ -19,7 +19,11 @@ final class MirrorProgress {
         }
     }
 
-    /** @param lagMicros the age of the newest entry when it was committed to the copy; 0 if nothing is waiting */
+    /**
+     * Updates the status line of a mirror that has caught up.
+     *
+     * @param lagMicros the age of the newest entry when it was committed to PostgreSQL; 0 if that commit had no entries
+     */
     void showFollowing(long copied, long lagMicros) {
         if (reporter.isStatusDue()) {
             reporter.showStatus(1, 1, entries(copied) + " copied, lag " + CountFormat.format(lagMicros / 1000) + " ms");
@@ -38,7 +42,7 @@ final class MirrorProgress {
         reporter.warning(message);
     }
 
-    /** Waits, unless the user cancels the command. */
+    /** Sleeps for the given time, and throws if the user cancels the command. */
     void pause(long nanos) {
         reporter.pause(nanos);
     }

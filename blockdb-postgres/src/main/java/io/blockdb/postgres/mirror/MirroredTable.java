@@ -11,14 +11,15 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * The objects of one table in PostgreSQL: a table with its entries, two views and a function. Columns are only
- * appended, because PostgreSQL allows nothing else while users' views depend on them.
+ * The PostgreSQL objects that mirror one BlockDB table: a table with all entries, views of the current records and of
+ * the history, and a function for point-in-time queries. View columns are only ever appended, because PostgreSQL allows
+ * no other change while users' views depend on them.
  */
 final class MirroredTable {
 
     static final int FIELD_COLUMNS_MAX = 200;
 
-    /** In the order in which {@link RowWriter} writes them. */
+    /** The column definitions of the entries table, in the order in which {@link RowWriter} writes them. */
     private static final String DEFINITION = """
             _key text COLLATE "C" NOT NULL, _sequence bigint NOT NULL, _ledger text COLLATE "C" NOT NULL,
             _time timestamptz NOT NULL, _author text, _expires timestamptz, _deleted boolean NOT NULL, _erasure bigint,
@@ -72,7 +73,8 @@ final class MirroredTable {
     }
 
     /**
-     * Adds a column unless it exists or there is no room. Warns if a query by the field's name would miss its values.
+     * Adds a field column, unless it exists or the column limit is reached. Warns if the field's values will not be in
+     * a column with the field's name.
      */
     void add(FieldColumn column, Consumer<String> warnings) {
         if (overflowed || columns.containsKey(column)) {
@@ -93,13 +95,16 @@ final class MirroredTable {
         }
     }
 
-    /** The name of a column, if these columns of this table come before it. */
+    /** Returns the name that {@code column} gets if the columns {@code earlier} of this table precede it. */
     String nameAfter(List<FieldColumn> earlier, FieldColumn column) {
         return column.name(taken -> ENTRY_COLUMNS.contains(taken)
                 || earlier.stream().map(columns::get).anyMatch(taken::equals));
     }
 
-    /** How many of the {@link #columns} the views have now. */
+    /**
+     * Returns how many of the {@link #columns} the history view currently has in PostgreSQL. The result is negative if
+     * the view is missing.
+     */
     int shownColumns(SqlSession sql) throws SQLException {
         String all = sql.value("SELECT count(*) FROM pg_attribute WHERE attrelid = to_regclass(?)", history());
         return Integer.parseInt(all) - ENTRY_COLUMNS.size();
@@ -115,10 +120,11 @@ final class MirroredTable {
     }
 
     /**
-     * The statements that define the views and the function. A key lives in one ledger, so sequences order its entries.
+     * Returns the SQL that defines the two views and the function. All entries of a key are in one ledger, so their
+     * sequences order them.
      *
-     * @param verb CREATE, or CREATE OR REPLACE
-     * @param source the table whose rows they read
+     * @param verb {@code CREATE} or {@code CREATE OR REPLACE}
+     * @param source the table whose entries the views and the function read
      */
     String defineViews(String verb, MirroredTable source) {
         List<String> shown = new ArrayList<>(ENTRY_COLUMNS);

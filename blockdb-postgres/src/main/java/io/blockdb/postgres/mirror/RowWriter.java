@@ -22,22 +22,27 @@ import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Writes entries and erasures into the open transaction. It holds about a megabyte, however large a batch is. */
+/**
+ * Writes ledger entries to the mirror's tables with binary {@code COPY}, and applies erasures, in the session's open
+ * transaction. It buffers about a megabyte, however large a batch is.
+ */
 final class RowWriter {
 
     private static final int BUFFER_BYTES = 1 << 20;
     private static final int ERASURE_BYTES = 100;
 
-    /** An index of PostgreSQL takes about 2,700 bytes. */
+    /**
+     * The maximum length of a key in the mirror. A B-tree index entry in PostgreSQL is limited to about 2,700 bytes.
+     */
     private static final int KEY_BYTES_MAX = 2000;
 
-    /** The signature of the binary format of COPY, without flags and extensions. */
+    /** The header of COPY's binary format: the signature, no flags and an empty extension area. */
     private static final byte[] HEADER = "PGCOPY\n\377\r\n\0\0\0\0\0\0\0\0\0".getBytes(StandardCharsets.ISO_8859_1);
 
     private static final byte[] TRAILER = {-1, -1};
     private static final String JSONB_VERSION = "\1";
 
-    /** PostgreSQL counts time from the year 2000. */
+    /** PostgreSQL's epoch, 2000-01-01, in microseconds since the Unix epoch. */
     private static final long EPOCH_MICROS = 946_684_800_000_000L;
 
     private record PendingErasure(String ledger, long erased, long sequence) {}
@@ -47,20 +52,27 @@ final class RowWriter {
     private final Map<TableName, MirroredTable> tables = new HashMap<>();
     private final Map<MirroredTable, ByteArrayOutputStream> buffers = new HashMap<>();
     private final List<PendingErasure> erasures = new ArrayList<>();
-    private final @Nullable ErasedRows marked;
+    private final @Nullable ErasedRows erasedRows;
     private final Set<MirroredTable> warned = new HashSet<>();
     private final Set<MirroredTable> emptied = new HashSet<>();
     private int buffered;
 
-    /** @param marked the rows that must stay erased; null to write what the ledger has */
-    RowWriter(SqlSession sql, List<MirroredTable> tables, @Nullable ErasedRows marked, Consumer<String> warnings) {
+    /**
+     * Creates a writer for some mirrored tables.
+     *
+     * @param erasedRows the rows that must stay erased after a rebuild; null to write exactly what the ledger has
+     */
+    RowWriter(SqlSession sql, List<MirroredTable> tables, @Nullable ErasedRows erasedRows, Consumer<String> warnings) {
         this.sql = sql;
-        this.marked = marked;
+        this.erasedRows = erasedRows;
         this.warnings = warnings;
         tables.forEach(table -> this.tables.put(table.name(), table));
     }
 
-    /** Adds an entry of one of its tables, or of the erasures. Returns the fields of its value. */
+    /**
+     * Buffers an entry of a mirrored table or of {@code _erasures}, and flushes if the buffer is full. Returns the
+     * field columns of the entry's value.
+     */
     List<FieldColumn> add(String ledger, WatchedEntry watched) throws SQLException {
         Revision entry = watched.entry().revision();
         List<FieldColumn> fields = List.of();
@@ -94,11 +106,15 @@ final class RowWriter {
         return fields;
     }
 
-    /** The sequence of the erasure of an entry, by the ledger or else by the copy. Null if neither knows one. */
+    /**
+     * Returns the sequence of the erasure that applies to an entry, from the ledger or else from the mirror's saved
+     * erasure marks. Returns null if the entry is not erased.
+     */
     private @Nullable Long erasureOf(MirroredTable table, String ledger, WatchedEntry watched, String key)
             throws SQLException {
         Revision entry = watched.entry().revision();
-        Long mark = marked == null ? null : marked.take(table, ledger, entry.sequence(), watched.timestamp(), key);
+        Long mark =
+                erasedRows == null ? null : erasedRows.take(table, ledger, entry.sequence(), watched.timestamp(), key);
         if (entry.state() == Revision.State.ERASED) {
             return entry.erasureSequence();
         } else if (entry.value() == null) {
@@ -111,7 +127,10 @@ final class RowWriter {
         return mark;
     }
 
-    /** A text that no other key has. Only a key that is not shown as it is begins with {@code \x}. */
+    /**
+     * Encodes a key as a unique string for the column {@code _key}. A key that cannot be stored verbatim becomes
+     * {@code \x} and hexadecimal digits, shortened with a hash if necessary. No verbatim key has that prefix.
+     */
     private static String key(byte[] key) {
         String text = Utf8.decode(key);
         if (text != null && key.length <= KEY_BYTES_MAX && text.indexOf(0) < 0 && !text.startsWith("\\x")) {
@@ -146,7 +165,7 @@ final class RowWriter {
         buffered += length;
     }
 
-    /** Sends what it holds. Erasures come last, because they may concern these rows. */
+    /** Sends the buffered rows to PostgreSQL, and then applies the buffered erasures, which may concern these rows. */
     void flush() throws SQLException {
         for (Map.Entry<MirroredTable, ByteArrayOutputStream> buffer : buffers.entrySet()) {
             buffer.getValue().writeBytes(TRAILER);
@@ -163,7 +182,7 @@ final class RowWriter {
                         erasures.stream().map(PendingErasure::ledger).toArray(String[]::new),
                         erasures.stream().mapToLong(PendingErasure::erased).toArray(),
                         erasures.stream().mapToLong(PendingErasure::sequence).toArray());
-                if (marked != null && !changed.isEmpty() && emptied.add(table)) {
+                if (erasedRows != null && !changed.isEmpty() && emptied.add(table)) {
                     warnings.accept("table '" + table.name()
                             + "': an erased value is emptied in the copy, but PostgreSQL"
                             + " may keep its bytes. 'VACUUM FULL " + table.entries() + "' rewrites the table's files."
@@ -171,8 +190,8 @@ final class RowWriter {
                 }
             }
         }
-        if (marked != null) {
-            marked.deleteTaken();
+        if (erasedRows != null) {
+            erasedRows.deleteTaken();
         }
         buffers.clear();
         erasures.clear();

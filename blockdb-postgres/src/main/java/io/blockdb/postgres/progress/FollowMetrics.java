@@ -18,10 +18,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The figures of a running follower, and their file in the text format of Prometheus.
+ * The metrics of a running connector, and the file to which they are written in Prometheus's text format.
  *
- * <p>The follower's own thread writes the file, and no timer. So the file grows old if the follower hangs, as it does
- * if the follower is killed, and one alert finds both.
+ * <p>The connector's main thread writes the file, not a timer. The file therefore goes stale whether the connector
+ * hangs or is killed, and one alert detects both.
  */
 final class FollowMetrics {
 
@@ -30,7 +30,7 @@ final class FollowMetrics {
     private final @Nullable Path file;
     private final Interval period = new Interval(PERIOD);
 
-    /** Null until PostgreSQL has answered once. */
+    /** The connector's name, which labels the metrics. Null until PostgreSQL has first responded. */
     private @Nullable ConnectorName name;
 
     private Source.@Nullable Slot slot;
@@ -38,10 +38,13 @@ final class FollowMetrics {
     private long endOfLog;
     private long position;
 
-    /** The ledger has all that was committed before this time. It is 0 until the stream has begun. */
+    /**
+     * The time, in milliseconds since the epoch, before which all source commits are in the ledger. 0 until streaming
+     * has begun.
+     */
     private long completeMillis;
 
-    /** An end of the log that the ledger has yet to reach, and when it was the end. */
+    /** A sampled end of the WAL that the ledger has yet to reach. {@link #targetMillis} is when it was sampled. */
     private long targetLsn;
 
     private long targetMillis;
@@ -51,7 +54,11 @@ final class FollowMetrics {
     private long marked;
     private boolean written;
 
-    /** @param file null to write none */
+    /**
+     * Creates the metrics, and checks that their file can be written.
+     *
+     * @param file the metrics file, or null to write none
+     */
     FollowMetrics(@Nullable Path file) {
         this.file = file;
         Path folder = file == null ? null : file.toAbsolutePath().getParent();
@@ -61,7 +68,7 @@ final class FollowMetrics {
         }
     }
 
-    /** PostgreSQL has answered. */
+    /** Notes a response from PostgreSQL, with the current end of its WAL and the state of the replication slot. */
     void sawSource(ConnectorName follower, long end, Source.@Nullable Slot found) {
         name = follower;
         slot = found;
@@ -74,8 +81,9 @@ final class FollowMetrics {
     }
 
     /**
-     * The ledger has all commits before an LSN. In a backlog, their times tell the lag. An idle source has no commits,
-     * so there the ends of its log that were seen and reached tell it.
+     * Notes that the ledger has all commits before an LSN, and updates the lag. In a backlog, the lag follows from
+     * commit times. An idle source has no commits, so its lag follows from when the WAL's end, now reached, was
+     * sampled.
      */
     void reached(long lsn, Position stored) {
         state = stored.state();
@@ -88,7 +96,7 @@ final class FollowMetrics {
         }
     }
 
-    /** Grows also while the follower cannot work, whatever the cause is. */
+    /** Returns the replication lag. It keeps growing while the connector cannot work, whatever the cause. */
     long lagSeconds() {
         return Math.max(0, System.currentTimeMillis() - (completeMillis == 0 ? targetMillis : completeMillis)) / 1_000;
     }
@@ -119,7 +127,7 @@ final class FollowMetrics {
         }
     }
 
-    /** Replaces the file as a whole, so that no scrape sees half of it. */
+    /** Writes the metrics file, replacing it atomically so that no scrape sees a partial file. */
     void write() throws IOException {
         if (file == null || name == null) {
             return;
@@ -162,7 +170,7 @@ final class FollowMetrics {
             this(follower, new StringBuilder());
         }
 
-        /** A follower's name needs no escapes. */
+        /** Appends one metric with its HELP and TYPE lines. The connector's name needs no escaping as a label value. */
         void add(String metric, String help, long value) {
             text.append("# HELP %1$s %2$s\n# TYPE %1$s %3$s\n%1$s{follower=\"%4$s\"} %5$s\n"
                     .formatted(

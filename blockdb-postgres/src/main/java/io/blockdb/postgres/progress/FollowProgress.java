@@ -23,7 +23,10 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** What a follower tells its user: a status line, what it waits for, and when its slot endangers the source. */
+/**
+ * A connector's output to its user: the status line, notes, rate-limited warnings and metrics. It also monitors how
+ * much WAL the replication slot retains.
+ */
 public final class FollowProgress implements AutoCloseable {
 
     private static final long RETAINED_BYTES_HARMLESS = 1L << 30;
@@ -37,14 +40,21 @@ public final class FollowProgress implements AutoCloseable {
     private String retention = "";
     private boolean upToDate;
 
-    /** Whether the command confirms changes. Only then can commits wait for it. */
+    /**
+     * Whether the command is streaming and confirming LSNs. Only then could commits wait for it as a synchronous
+     * standby.
+     */
     private boolean streaming;
 
     public interface Condition {
         boolean holds() throws SQLException;
     }
 
-    /** @param metricsFile null for none */
+    /**
+     * Creates the output of one command.
+     *
+     * @param metricsFile the file for Prometheus metrics, or null for none
+     */
     public FollowProgress(Reporter reporter, @Nullable Path metricsFile) {
         metrics = new FollowMetrics(metricsFile);
         this.reporter = reporter;
@@ -52,16 +62,19 @@ public final class FollowProgress implements AutoCloseable {
 
     public void wrote(int rows) {
         metrics.wrote(rows);
-        beat();
+        heartbeat();
     }
 
-    /** Counts rows that were written with a mark. */
+    /** Counts rows that were written with an attribution mark, such as "may include a migration". */
     public void marked(int rows) {
         metrics.marked(rows);
     }
 
-    /** Shows that the follower is alive. Metrics that cannot be written must not stop the recording. */
-    private void beat() {
+    /**
+     * Checks for cancellation, and rewrites the metrics file if it is due. A failure to write the file is only a
+     * warning, because it must not stop the recording.
+     */
+    private void heartbeat() {
         reporter.checkCancelled();
         try {
             metrics.writeIfDue();
@@ -91,16 +104,19 @@ public final class FollowProgress implements AutoCloseable {
         }
     }
 
-    /** Says how many tables should be followed, but cannot be added yet. */
+    /** Sets the number of tables that should be captured but cannot be added yet, for the metrics. */
     public void waitingTables(int count) {
         metrics.waitingTables(count);
     }
 
     /**
-     * @param lsn where the stream is
-     * @param recognised whether the log is known to continue the ledger
-     * @param stored the ledger's position. Nothing is queued, so the stream is ahead of it only by log without changes
-     * @param backlogEnd the LSN from which on the follower is up to date
+     * Updates the status line and the lag metrics while streaming.
+     *
+     * @param lsn the LSN that the stream has reached
+     * @param recognised whether the stream is known to continue the history that the ledger has
+     * @param stored the position stored in the ledger. Nothing is queued, so the stream is ahead of it only by WAL
+     *     without captured changes
+     * @param backlogEnd the LSN at which the connector counts as up to date
      */
     public void showStreaming(Source source, long lsn, boolean recognised, Position stored, long backlogEnd)
             throws SQLException {
@@ -128,11 +144,14 @@ public final class FollowProgress implements AutoCloseable {
         return reporter.isStatusDue();
     }
 
-    /** Warns of retained WAL. The query also notices a shutdown of PostgreSQL, which would wait for the stream. */
+    /**
+     * Queries the replication slot for the metrics, and warns if it retains too much WAL. The query also detects a
+     * shutdown of PostgreSQL, which would otherwise wait for the stream.
+     */
     public void watchSlot(Source source) throws SQLException {
         Source.Slot slot = source.slot();
         metrics.sawSource(source.name(), source.endOfLog(), slot);
-        beat();
+        heartbeat();
         if (slot == null || slot.lost()) {
             return;
         }
@@ -152,7 +171,10 @@ public final class FollowProgress implements AutoCloseable {
         }
     }
 
-    /** PostgreSQL frees a slot a moment after its connection has ended. */
+    /**
+     * Waits until no connection uses the replication slot. PostgreSQL releases a slot shortly after its connection has
+     * ended.
+     */
     public void awaitSlot(Source source, boolean briefly) throws SQLException {
         await(
                 () -> {
@@ -163,15 +185,20 @@ public final class FollowProgress implements AutoCloseable {
                 "another connection uses the slot " + source.name().inSource());
     }
 
-    /** @param briefly whether to fail if the obstacle stays */
-    public void await(Condition condition, boolean briefly, String obstacle) throws SQLException {
-        Interval patience = new Interval(Duration.ofSeconds(briefly ? 10 : 1));
+    /**
+     * Polls with exponential backoff until a condition holds.
+     *
+     * @param briefly whether to fail after ten seconds, instead of warning and waiting indefinitely
+     * @param reason what is being waited for, for the warning or error message
+     */
+    public void await(Condition condition, boolean briefly, String reason) throws SQLException {
+        Interval timeout = new Interval(Duration.ofSeconds(briefly ? 10 : 1));
         for (long millis = 5; !condition.holds(); millis = Math.min(2 * millis, 500)) {
-            if (patience.isDue()) {
+            if (timeout.isDue()) {
                 if (briefly) {
-                    throw new SQLException(obstacle + ". Stop it first");
+                    throw new SQLException(reason + ". Stop it first");
                 }
-                warnOnce("waiting, because " + obstacle);
+                warnOnce("waiting, because " + reason);
             }
             pause(millis);
         }
@@ -182,7 +209,10 @@ public final class FollowProgress implements AutoCloseable {
         warn("trying again after a failure: " + message);
     }
 
-    /** Warns of each kind of note with the first key of each table. */
+    /**
+     * Warns about the keys noted in a transaction record. For each kind of note, it names only the first key of each
+     * table.
+     */
     public void warnOf(Notes notes) {
         notes.keys().forEach((kind, keys) -> {
             Set<TableName> tables = new HashSet<>();
@@ -195,13 +225,14 @@ public final class FollowProgress implements AutoCloseable {
     }
 
     /**
-     * Warns of recorded columns that a table's next choice leaves out.
+     * Warns about previously recorded columns that a table's next column selection excludes.
      *
-     * @param named the columns of the command's {@code --exclude}
+     * @param named the columns of the command's {@code --exclude}, which need no warning
      */
     public void warnOfLostColumns(TableState former, SourceTable table, ColumnChoice next, Set<String> named) {
         List<String> lost = former.columnsLostIn(table, next).stream()
-                // An old option may mean the column that had the name before.
+                // Warn anyway if the name was already excluded: an old --exclude option may mean the column that had
+                // this name before.
                 .filter(name -> !named.contains(name)
                         || former.choice().excluded().names().contains(name))
                 .toList();
@@ -217,7 +248,7 @@ public final class FollowProgress implements AutoCloseable {
         warn(message, message);
     }
 
-    /** Warns of each topic once a minute. */
+    /** Prints a warning, at most once a minute for each topic. */
     private void warn(String topic, String message) {
         if (warningPeriod.isDue()) {
             warnedLately.clear();
@@ -241,9 +272,11 @@ public final class FollowProgress implements AutoCloseable {
         reporter.note(message);
     }
 
-    /** Waits, unless the user cancels the command. */
+    /**
+     * Sleeps for the given time, and throws if the user cancels the command. It also keeps the metrics file up to date.
+     */
     public void pause(long millis) {
-        beat();
+        heartbeat();
         reporter.pause(TimeUnit.MILLISECONDS.toNanos(millis));
     }
 

@@ -1,4 +1,8 @@
-/** What a running follower tells its operator: the status line, warnings and metrics. */
+/**
+ * A running connector's output to its operator. {@code FollowProgress} shows the status line and rate-limited warnings,
+ * monitors the replication slot, and checks for cancellation. {@code FollowMetrics} computes the replication lag, and
+ * writes the Prometheus metrics file.
+ */
 @NullMarked
 package io.blockdb.postgres.progress;
 

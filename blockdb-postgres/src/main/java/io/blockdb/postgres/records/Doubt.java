@@ -7,19 +7,24 @@ import java.io.IOException;
 import java.util.Locale;
 
 /**
- * The stored fact that a table's records may differ from its rows. It is durable before any change from after its cause
- * is written, and only a whole comparison ends it. Several causes that overlap are one doubt.
+ * The stored fact that a table is <i>in doubt</i>: its records may differ from PostgreSQL's rows, for example after a
+ * migration. It is made durable before any change that follows its cause is written, and only a complete table
+ * comparison ends it. Overlapping causes merge into one doubt.
  *
- * @param since the source's last time without the doubt that the follower knows of, in microseconds; 0 if it knows none
- * @param before the definition at that time
- * @param halt why the comparison cannot go on until a person acts; empty if it can
+ * @param since the last source time at which the table is known to have been in sync, in microseconds since the epoch;
+ *     0 if unknown
+ * @param before the table's definition at that time
+ * @param halt why the comparison cannot continue until an operator intervenes; empty if it can
  */
 public record Doubt(Cause cause, long since, SourceDefinition before, String halt) {
 
-    /** What a change says about itself when the row before it is unknown. {@code Author.matches} knows both texts. */
+    /**
+     * An attribution mark: the suffix added to an author's reference when the row before a change is unknown, so that
+     * the entry may show more than that user's change. {@code Author.matches} recognises both strings.
+     */
     public enum Mark {
         MIGRATION("may include a migration"),
-        /** The wider claim, which covers a migration too. */
+        /** The broader mark, which also covers a migration. */
         EARLIER_CHANGES("may include earlier changes");
 
         public final String text;
@@ -29,7 +34,7 @@ public record Doubt(Cause cause, long since, SourceDefinition before, String hal
         }
     }
 
-    /** A later constant takes the place of an earlier one. */
+    /** Why a table is in doubt. If causes overlap, the one declared later takes precedence. */
     public enum Cause {
         UNCERTAIN("the log did not determine every row"),
         MIGRATION("its definition, files or partitions changed"),

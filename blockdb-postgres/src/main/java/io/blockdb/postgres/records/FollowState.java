@@ -24,16 +24,17 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a follower knows about its source. It rarely changes, so it is stored beside the position: one record for the
- * source, and one for each table.
+ * A connector's persistent state, apart from its WAL position. It rarely changes, so it is stored separately in the
+ * position table: one record for the source, and one for each table.
  *
- * @param epoch begins at 1, and rises with each gap
- * @param tables by their names in the ledger, which never change
- * @param incidents the newest gaps and repairs, for the check to list
- * @param schemas those whose new tables are followed, sorted
- * @param lastLoss the time of the last event at which a shard may have lost blocks, if all tables were put in doubt
- *     since; otherwise 0
- * @param legacy whether release 0.3.0 has written it. See {@link Takeover}
+ * @param epoch the first component of the keys of transaction records. It starts at 1, and {@link #afterGap} increments
+ *     it
+ * @param tables the table states, by ledger table name, which never changes
+ * @param incidents the most recent gaps and repairs, which {@code --check} lists
+ * @param schemas the schemas whose new tables are captured automatically, sorted
+ * @param lastLoss the time of the last possible loss of blocks in a shard after which all tables were put in doubt, in
+ *     microseconds since the epoch; 0 if there was none
+ * @param legacy whether release 0.3.0 wrote this state. See {@link Takeover}
  */
 public record FollowState(
         Source.Identity identity,
@@ -57,12 +58,12 @@ public record FollowState(
         return Objects.requireNonNull(tables.get(name));
     }
 
-    /** The tables whose changes the log may still have. */
+    /** Returns the tables that are being captured, including dropped ones whose changes the slot may still deliver. */
     public List<TableName> followed() {
         return select(table -> table.status() == TableState.Status.FOLLOWED);
     }
 
-    /** The present ids of some tables in PostgreSQL. */
+    /** Returns the current PostgreSQL OIDs of these ledger tables. */
     public List<Long> oids(List<TableName> names) {
         return names.stream().map(name -> table(name).oid()).toList();
     }
@@ -71,7 +72,7 @@ public record FollowState(
         return select(table -> table.doubt() != null);
     }
 
-    /** Whether a table that had this name before a restore has no id since. */
+    /** Returns whether a table that last had this PostgreSQL name has been without an OID since a restore. */
     public boolean hasUnbound(String name) {
         return !select(table -> table.isUnbound(name)).isEmpty();
     }
@@ -84,7 +85,8 @@ public record FollowState(
     }
 
     /**
-     * The table that a user means: by its name in the ledger, or else by a name in PostgreSQL. Null if there is none.
+     * Resolves a name given by the user to a table that has not been removed: by its ledger name, or else by its
+     * current or a former PostgreSQL name. Returns null if there is none.
      */
     public @Nullable TableName find(TableName given) {
         String name = given.toString();
@@ -137,7 +139,7 @@ public record FollowState(
         return options.contains(option);
     }
 
-    /** Adds options to those that it has. */
+    /** Returns this state with additional options. */
     public FollowState withOptions(Set<FollowOption> more) {
         Set<FollowOption> all = new TreeSet<>(options);
         all.addAll(more);
@@ -150,7 +152,10 @@ public record FollowState(
         return new FollowState(identity, epoch, publication, tables, incidents, schemas, rest, lastLoss, legacy);
     }
 
-    /** The ids of the tables that need the author trigger. */
+    /**
+     * Returns the OIDs of the tables that need the author trigger: all captured tables with {@code --authors}, and
+     * otherwise none.
+     */
     public List<Long> oidsWithTrigger() {
         return oids(has(FollowOption.AUTHORS) ? followed() : List.of());
     }
@@ -164,7 +169,7 @@ public record FollowState(
                 .after(Part.GAP, cause);
     }
 
-    /** Whether the last incident is a gap with this cause, and no table has been compared since. */
+    /** Returns whether the last incident is a gap with this cause, and all captured tables are still in doubt. */
     public boolean isInGap(String cause) {
         String last = incidents.isEmpty() ? "" : incidents.get(incidents.size() - 1);
         return last.startsWith(Part.GAP)
@@ -172,7 +177,10 @@ public record FollowState(
                 && followed().stream().allMatch(name -> table(name).doubt() != null);
     }
 
-    /** Adds an incident. Repairs are forgotten first, so that they hide no gap. */
+    /**
+     * Returns this state with another incident. If the list is full, the oldest repair is dropped in preference to a
+     * gap, so that repairs cannot hide gaps.
+     */
     public FollowState after(String kind, String what) {
         List<String> newest = new ArrayList<>(incidents);
         if (newest.size() == INCIDENTS_MAX) {
@@ -185,7 +193,10 @@ public record FollowState(
         return new FollowState(identity, epoch, publication, tables, newest, schemas, options, lastLoss, legacy);
     }
 
-    /** The record of the source. Release 0.3.0 misses its list {@code tables} there, and so refuses to go on. */
+    /**
+     * Serialises the source's record, without the table states. It omits the field {@code tables}, which release 0.3.0
+     * requires, so that release rejects the state.
+     */
     public byte[] toJson() {
         if (legacy) {
             throw new IllegalStateException("the state of 0.3.0 must be taken over before it is written");
@@ -213,7 +224,12 @@ public record FollowState(
         });
     }
 
-    /** @param tables the records of the tables. Beside a state of 0.3.0 they are the rest of an interrupted takeover */
+    /**
+     * Parses the source's record.
+     *
+     * @param tables the separately stored table states. They are ignored for a state of release 0.3.0, where they are
+     *     left over from an interrupted upgrade
+     */
     static FollowState parse(ResponseFields json, Map<TableName, TableState> tables) throws IOException {
         boolean legacy = json.has("tables");
         Set<FollowOption> options = new TreeSet<>();

@@ -16,24 +16,32 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** Tells which tables of BlockDB a follower writes or has written. It needs no connection to PostgreSQL. */
+/**
+ * Determines which BlockDB tables a connector writes or has written. It reads only the ledger, and needs no connection
+ * to PostgreSQL.
+ */
 public final class FollowedTables {
 
-    private final StoreSnapshot moment;
+    private final StoreSnapshot snapshot;
     private final List<TableName> positions;
 
-    /** @param tables those among which it looks for the followers' tables of positions */
-    public FollowedTables(StoreSnapshot moment, Stream<TableName> tables) {
-        this.moment = moment;
+    /**
+     * Finds the connectors in a snapshot.
+     *
+     * @param tables the tables among which to look for connectors' position tables
+     */
+    public FollowedTables(StoreSnapshot snapshot, Stream<TableName> tables) {
+        this.snapshot = snapshot;
         this.positions = tables.filter(table -> table.toString().endsWith(ConnectorName.POSITION_SUFFIX))
                 .toList();
     }
 
-    /** The tables of all followers whose position the caller may read. */
-    public static Set<TableName> all(StoreSnapshot moment) throws IOException {
-        List<TableName> tables =
-                moment.tables(false).stream().map(table -> table.info().name()).toList();
-        FollowedTables followed = new FollowedTables(moment, tables.stream());
+    /** Returns the captured tables of all connectors whose position table the caller may read. */
+    public static Set<TableName> all(StoreSnapshot snapshot) throws IOException {
+        List<TableName> tables = snapshot.tables(false).stream()
+                .map(table -> table.info().name())
+                .toList();
+        FollowedTables followed = new FollowedTables(snapshot, tables.stream());
         Set<TableName> found = new HashSet<>();
         for (TableName table : tables) {
             if (followed.contains(table)) {
@@ -44,25 +52,26 @@ public final class FollowedTables {
     }
 
     /**
-     * The records that a table keeps in a new database without records, by key. Only a follower's choices of columns
-     * stay.
+     * Returns, by key, the records of a table that must be carried into a new database even if that starts without
+     * records. These are only the column selections in a connector's position table.
      */
-    public static Map<String, byte[]> recordsToKeep(StoreSnapshot moment, TableName table) throws IOException {
+    public static Map<String, byte[]> recordsToKeep(StoreSnapshot snapshot, TableName table) throws IOException {
         Map<String, byte[]> records = new TreeMap<>();
         if (table.toString().endsWith(ConnectorName.POSITION_SUFFIX)) {
-            choices(moment, table).forEach((name, state) -> records.put(Position.TABLE_PREFIX + name, state.toJson()));
+            choices(snapshot, table)
+                    .forEach((name, state) -> records.put(Position.TABLE_PREFIX + name, state.toJson()));
         }
         return records;
     }
 
-    /** The choices of columns in a table of positions, as the states of tables that were never followed. */
-    public static Map<TableName, TableState> choices(StoreSnapshot moment, TableName positions) throws IOException {
+    /** Returns the column selections stored in a position table, as the states of tables that were never captured. */
+    public static Map<TableName, TableState> choices(StoreSnapshot snapshot, TableName positions) throws IOException {
         Map<TableName, TableState> choices = new TreeMap<>();
         RowStore.Cursor records =
-                RowStore.Cursor.of(moment, positions, KeyRange.prefix(Position.TABLE_PREFIX.getBytes(UTF_8)));
+                RowStore.Cursor.of(snapshot, positions, KeyRange.prefix(Position.TABLE_PREFIX.getBytes(UTF_8)));
         for (RowStore.Row row = records.next(); row != null; row = records.next()) {
             byte[] json = row.stored().value();
-            // An application's table may have such a name too.
+            // Check the fields, because an application's table may also have a name that ends in _position.
             if (json != null
                     && JsonText.fields(json).keySet().containsAll(List.of(TableState.DEFINITION_FIELD, "choice"))) {
                 choices.put(
@@ -74,7 +83,8 @@ public final class FollowedTables {
     }
 
     /**
-     * The value that an erased row needs in a new database. Without it, the follower would record the row there again.
+     * Returns the placeholder value that an erased row needs in a new database. Without it, the connector would record
+     * the row there again.
      */
     public static byte[] erasedRow() {
         return StoredRow.ERASED_BEFORE_IMPORT.clone();
@@ -82,12 +92,12 @@ public final class FollowedTables {
 
     public boolean contains(TableName table) throws IOException {
         for (TableName position : positions) {
-            if (StoredRow.read(moment, new RowKey(position, Position.TABLE_PREFIX + table))
+            if (StoredRow.read(snapshot, new RowKey(position, Position.TABLE_PREFIX + table))
                     .exists()) {
                 return true;
             }
-            // A follower of 0.3.0 lists its tables in one record.
-            byte[] state = StoredRow.read(moment, new RowKey(position, Position.STATE_KEY))
+            // A connector of release 0.3.0 lists all its tables in the source's record.
+            byte[] state = StoredRow.read(snapshot, new RowKey(position, Position.STATE_KEY))
                     .value();
             if (JsonText.fields(state)
                     .getOrDefault("tables", "")

@@ -5,7 +5,10 @@ import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
 
-/** The keys of a part whose records are not simply their rows. */
+/**
+ * The {@code notes} of a transaction record: the keys whose records need a caveat, such as a withheld, hashed or
+ * unknown value, grouped by kind.
+ */
 public final class Notes {
 
     public enum Kind {

@@ -19,12 +19,14 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * A transaction or a comparison, or as much of one as fits into a batch. It gets a record in the table of transactions.
+ * A source transaction or a table comparison, or as much of one as fits into a batch. Each part gets a <i>transaction
+ * record</i> in the connector's transaction table.
  *
- * @param position the position after it
- * @param key that of its record
- * @param number counts the parts from 1
- * @param details further fields of its record, as JSON
+ * @param position the connector's position after this part
+ * @param key the key of the transaction record
+ * @param number the part's number within its transaction or comparison, from 1
+ * @param complete whether this is the last part
+ * @param details further fields of the transaction record, as JSON by field name
  */
 public record Part(
         Position position,
@@ -42,22 +44,29 @@ public record Part(
     public static final String REPAIR = "repair";
     public static final String GAP = "gap";
 
-    /** The rows as they were before a transaction, where the records differed from them. */
+    /** The kind of a part that writes rows as they were before a transaction, where the records differed from them. */
     public static final String MIGRATION = "migration";
 
-    /** A table has a new definition or name, or its doubt begins. */
+    /** The kind of a transaction record which says that a table has a new definition or name, or is now in doubt. */
     public static final String SCHEMA = "schema";
 
     public static final String DROPPED = "dropped";
 
-    /** Earlier entries are those of release 0.3.0, which marked nothing. */
+    /**
+     * The kind of the transaction record that notes the upgrade from release 0.3.0. Entries before it have no
+     * attribution marks.
+     */
     public static final String TAKEOVER = "takeover";
 
-    /** These leave room in a batch for the position, the record and a context. */
+    /**
+     * The maximum number of rows in a part. This limit and {@link #WEIGHT_MAX} leave space in a batch for the position,
+     * the transaction record and a logical decoding message.
+     */
     public static final int ROWS_MAX = WriteLimits.BATCH_OPERATIONS - 10;
 
     public static final int WEIGHT_MAX = 7_000_000;
 
+    /** Returns an estimate of the bytes that the part takes in a batch. */
     public int weight() {
         int weight = 256 + notes.weight();
         for (String detail : details.values()) {
@@ -69,22 +78,27 @@ public record Part(
         return weight;
     }
 
-    /** The records that decide what is written. */
+    /**
+     * Returns the keys whose current records determine what is written: each row's key, and its key before the part.
+     */
     public Stream<RowKey> keysToRead() {
         return Stream.concat(rows.stream().map(RowWrite::key), rows.stream().map(RowWrite::origin));
     }
 
-    /** {@code EPOCH/LSN/PART} in fixed width, so that keys have the order of the log. */
+    /**
+     * Returns the key of a transaction record: {@code EPOCH/LSN/PART} with fixed-width numbers, so that keys sort in
+     * WAL order.
+     */
     public static String key(FollowState state, long lsn, long number) {
         return padded(state.epoch(), 4) + "/" + HexFormat.of().withUpperCase().toHexDigits(lsn) + "/"
                 + padded(number, 8);
     }
 
     /**
-     * The key of a record that belongs to no transaction. It comes after the parts that a position has, and before the
-     * next.
+     * Returns the key of a transaction record that belongs to no source transaction, such as a gap. It sorts after the
+     * parts that the position includes, and before the next one.
      *
-     * @param serial tells several records at one position apart, also across restarts
+     * @param serial distinguishes several records at one position, also across restarts
      */
     public static String keyAt(Position position, long serial) {
         Position.Partial partial = position.partial();

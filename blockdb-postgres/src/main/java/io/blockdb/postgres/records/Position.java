@@ -22,12 +22,14 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How much of PostgreSQL's log the ledger has. Each batch writes it.
+ * The connector's replication position: how much of PostgreSQL's WAL the ledger contains. It is written atomically with
+ * each batch of changes.
  *
- * @param lsn the ledger has all commits before it; 0 while the slot is being created
- * @param last the newest transaction with changes, by which the follower recognises the log
- * @param partial how much the ledger has of that transaction; null if all
- * @param latest the greatest commit time so far, in microseconds. Commit times are not in the order of the log
+ * @param lsn the LSN before which the ledger has all commits; 0 while the replication slot is being created
+ * @param last the newest transaction with changes, by which the connector verifies that the WAL has the same history
+ * @param partial how much of that transaction the ledger has; null if it has all of it
+ * @param latest the highest commit time so far, in microseconds since the epoch. Commit times are not monotonic in WAL
+ *     order
  */
 public record Position(
         FollowState state,
@@ -39,22 +41,31 @@ public record Position(
     public static final String KEY = "position";
     public static final String STATE_KEY = "source";
 
-    /** Followed by a table's name in the ledger, it is the key of that table's state. */
+    /** The key prefix of table states in the position table. The table's ledger name follows it. */
     public static final String TABLE_PREFIX = SourceRecords.TABLE_PREFIX;
 
-    /** How often all definitions are read, so that a migration without any later change is noticed too. */
+    /** How often all table definitions are reread, so that a migration is detected even if no change follows it. */
     public static final Duration CATALOG_PERIOD = Duration.ofSeconds(10);
 
     public static final LogMessage.Begin NO_TRANSACTION = new LogMessage.Begin(0, 0, 0);
 
-    /** @param traced whether the last part had the short-lived rows of the next one */
+    /**
+     * The progress within a transaction that is written in several parts.
+     *
+     * @param parts how many parts the ledger has
+     * @param changes how many of the transaction's changes the ledger has
+     * @param traced whether the last part inserted short-lived rows, which the next part deletes
+     */
     public record Partial(long parts, long changes, boolean traced) {}
 
     public static Position first(FollowState state) {
         return new Position(state, 0, NO_TRANSACTION, null, 0);
     }
 
-    /** Forgets the log so far, to go on at an LSN after a gap. With 0, the follower creates a new slot. */
+    /**
+     * Returns a position that resumes at the LSN {@code start} after a gap, with no last transaction. With 0, the
+     * connector creates a new replication slot.
+     */
     public Position restartedAt(long start) {
         return new Position(state, start, NO_TRANSACTION, null, latest);
     }
@@ -67,22 +78,31 @@ public record Position(
         return new Position(state, Math.max(lsn, later), last, partial, latest);
     }
 
-    /** Takes note of a commit's time. */
+    /** Returns this position with {@link #latest} raised to a commit's time, if that is later. */
     public Position dated(long micros) {
         return new Position(state, lsn, last, partial, Math.max(latest, micros));
     }
 
-    /** The whole second of the source's time that has not yet passed. No request to BlockDB holds two of them. */
+    /**
+     * Returns {@link #latest} rounded up to whole seconds. All batches in one request to BlockDB have the same value.
+     */
     public long second() {
         return (latest + 999_999) / 1_000_000;
     }
 
-    /** A follower that had recorded a commit of some time had read all definitions after the returned time. */
+    /**
+     * Returns a source time after which the connector must have read all table definitions, given that it recorded a
+     * commit at {@code latest}. It is two catalog periods earlier, in microseconds since the epoch, and at least 0.
+     */
     public static long checkedBefore(long latest) {
         return Math.max(0, latest - 2 * TimeUnit.SECONDS.toMicros(CATALOG_PERIOD.toSeconds()));
     }
 
-    /** @param reached the ledger has every change up to this time of the source; 0 if that is not known */
+    /**
+     * Serialises the position, without the connector's state.
+     *
+     * @param reached the watermark: the source time up to which the ledger has every change; 0 if unknown
+     */
     public byte[] toJson(long reached) {
         int doubts = state.doubted().size();
         return JsonTree.write(json -> {
@@ -105,15 +125,17 @@ public record Position(
         });
     }
 
-    /** Returns null if the table has no position. */
-    public static @Nullable Position read(StoreSnapshot moment, TableName table) throws IOException {
-        byte[] position = StoredRow.read(moment, new RowKey(table, KEY)).value();
-        byte[] state = StoredRow.read(moment, new RowKey(table, STATE_KEY)).value();
+    /**
+     * Reads the position and the connector's state from a position table. Returns null if the table has no position.
+     */
+    public static @Nullable Position read(StoreSnapshot snapshot, TableName table) throws IOException {
+        byte[] position = StoredRow.read(snapshot, new RowKey(table, KEY)).value();
+        byte[] state = StoredRow.read(snapshot, new RowKey(table, STATE_KEY)).value();
         if (position == null && state == null) {
             return null;
         }
         List<RowStore.Row> records = new ArrayList<>();
-        RowStore.Cursor cursor = RowStore.Cursor.of(moment, table, KeyRange.prefix(TABLE_PREFIX.getBytes(UTF_8)));
+        RowStore.Cursor cursor = RowStore.Cursor.of(snapshot, table, KeyRange.prefix(TABLE_PREFIX.getBytes(UTF_8)));
         for (RowStore.Row row = cursor.next(); row != null; row = cursor.next()) {
             records.add(row);
         }

@@ -8,10 +8,16 @@ import java.util.Arrays;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The table and the key of a record. The key is bytes, because somebody else may have written one that is no text. */
+/**
+ * The table and key of a ledger record. The key is kept as bytes, because another client may have written one that is
+ * not valid UTF-8.
+ */
 public record RowKey(TableName table, byte[] bytes) {
 
-    /** No row has such a key, because each {@code %} in its columns is escaped. */
+    /**
+     * Matches the derived key of a later event under a reused outbox key, such as {@code 17%%2}. No row's own key
+     * matches, because each {@code %} in a key column is escaped.
+     */
     private static final Pattern LATER_USE = Pattern.compile("(.+)%%[0-9]+", Pattern.DOTALL);
 
     public RowKey(TableName table, String text) {
@@ -23,20 +29,22 @@ public record RowKey(TableName table, byte[] bytes) {
     }
 
     /**
-     * The record's key for the n-th event that an outbox has had under this key: {@code 17}, {@code 17%%2}, and so on.
+     * Returns the record key of the n-th event that an outbox has had under this key, counted from 1: {@code 17},
+     * {@code 17%%2}, and so on.
      */
     public RowKey forUse(long use) {
         return use == 1 ? this : new RowKey(table, text() + "%%" + use);
     }
 
-    /** Undoes {@link #forUse}. */
+    /** Returns the key that an event has in the PostgreSQL outbox, by removing the suffix that {@link #forUse} adds. */
     public RowKey inSource() {
         Matcher derived = LATER_USE.matcher(text());
         return derived.matches() ? new RowKey(table, derived.group(1)) : this;
     }
 
     /**
-     * At least what the key takes in a batch: in its write, its condition, and the lists of the transaction's record.
+     * Returns an upper bound on the bytes that the key takes in a batch: in its write, its condition, and the key lists
+     * of the transaction record.
      */
     public int weight() {
         int escaped = 0;

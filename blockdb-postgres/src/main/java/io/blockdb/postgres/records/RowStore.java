@@ -13,13 +13,19 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Where the changes go: into the ledger, or for a check into memory. Reads see all parts that were added. */
+/**
+ * The destination of captured changes: the ledger, or an in-memory overlay for the consistency check. Reads see all
+ * parts that were added, even those that are still queued.
+ */
 public interface RowStore {
 
-    /** The position of the last part that is stored. Later parts may still wait. */
+    /** Returns the position after the last part that is stored. Later parts may still be queued. */
     Position position();
 
-    /** Never waits behind a part: each change of it first stores what was added, and then itself. */
+    /**
+     * Returns the connector's current state. Unlike the position, it is never behind the queue: each change of state
+     * first flushes the queued parts, and is then stored at once.
+     */
     default FollowState state() {
         return position().state();
     }
@@ -28,39 +34,52 @@ public interface RowStore {
 
     void store(FollowState next) throws IOException;
 
-    /** Stores a state together with a record in the table of transactions. */
+    /** Stores a new connector state together with a transaction record of the given kind. */
     void record(FollowState next, String kind, Map<String, String> details) throws IOException;
 
     /**
-     * The record under a key. It may be a few seconds old, so a write that relies on it needs a condition.
+     * Returns the record under a key. It may come from a cache and be a few seconds old, so a write that relies on it
+     * needs a condition.
      *
-     * @param upcoming keys that will probably be asked for next, and can share a request
+     * @param upcoming keys that will probably be needed next, and can be prefetched in the same request
      */
     StoredRow get(RowKey key, Supplier<Stream<RowKey>> upcoming) throws IOException;
 
-    /** As {@link #get}, but without a value that another principal has written. That must not become part of a row. */
+    /**
+     * Returns the record under a key like {@link #get}, but without its value if another principal wrote it. Such a
+     * value must not be carried over into a captured row.
+     */
     default StoredRow getOwn(RowKey key, Supplier<Stream<RowKey>> upcoming) throws IOException {
         return get(key, upcoming);
     }
 
-    /** Reads the records under distinct keys, and holds only one page of them at a time. */
+    /**
+     * Passes the record under each of these distinct keys to the visitor, holding only one page of records in memory at
+     * a time.
+     */
     void lookUp(List<RowKey> keys, StoredRow.Visitor visitor) throws IOException;
 
-    /** The records that a table has now, in no promised order. */
+    /** Returns a cursor over a table's current records, in no particular order. */
     Cursor scan(TableName table) throws IOException;
 
-    /** Says what a read has found under a key that is about to be written. That may save another read. */
+    /**
+     * Passes on the record that a read has found under a key that is about to be written, so that the write may need no
+     * further read.
+     */
     default void expect(RowKey key, StoredRow stored) {}
 
     /**
-     * Whether an event needs no lookup of its key. If the key has a record after all, the write fails and changes
-     * nothing.
+     * Returns whether an event may be written without first looking up its key. If the key does have a record, the
+     * write fails and changes nothing.
      */
     default boolean assumesNewEventKeys() {
         return false;
     }
 
-    /** The key of any record whose value is erased, or null. It reads the whole table. */
+    /**
+     * Returns the key of any record in the table whose value is erased, or null if there is none. It may scan the whole
+     * table.
+     */
     default @Nullable RowKey findErased(TableName table) throws IOException {
         Cursor records = scan(table);
         Row row = records.next();
@@ -73,13 +92,16 @@ public interface RowStore {
     record Row(RowKey key, StoredRow stored) {}
 
     interface Cursor {
-        /** Returns null after the last record. */
+        /** Returns the next record, or null after the last. */
         @Nullable
         Row next() throws IOException;
 
-        /** A scan of a server, which holds nothing open. */
-        static Cursor of(StoreSnapshot moment, TableName table, KeyRange range) throws IOException {
-            ScanCursor entries = moment.scan(StoreScan.of(table, range, EntryDetail.VALUE));
+        /**
+         * Returns a cursor over a key range in a server's snapshot. A remote scan holds no resources, so the cursor
+         * need not be closed.
+         */
+        static Cursor of(StoreSnapshot snapshot, TableName table, KeyRange range) throws IOException {
+            ScanCursor entries = snapshot.scan(StoreScan.of(table, range, EntryDetail.VALUE));
             return () -> entries.next()
                     ? new Row(
                             new RowKey(table, entries.key()),

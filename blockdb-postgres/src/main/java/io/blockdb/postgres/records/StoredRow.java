@@ -26,26 +26,35 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the ledger has under a key.
+ * The ledger's current record under a key.
  *
- * @param sequence what a conditional write must expect
- * @param erased whether the row's value was erased, under this key, under an earlier one, or in an earlier database
- * @param value null if there is none, or if it was not kept
+ * @param sequence the sequence that a conditional write of the key must expect
+ * @param erased whether the row's value was erased: under this key, under an earlier key, or in an earlier database
+ * @param value null if the record is absent or its value was erased, or if the value was not kept in memory
  */
 public record StoredRow(long sequence, boolean erased, byte @Nullable [] value) {
 
     public static final StoredRow ABSENT = new StoredRow(Write.ABSENT, false, null);
 
-    /** Stands for the sequence of a record that the same request writes. The server adds the condition. */
+    /**
+     * A placeholder for the sequence of a record that is not written yet. If the same request writes the key again, the
+     * server adds the condition.
+     */
     public static final long PENDING = -2;
 
-    /** The value of an erased row under its new key. Without it, the next update would bring the row back. */
+    /**
+     * The placeholder value of an erased row that has moved to a new key. Without it, the row's next update would bring
+     * its values back.
+     */
     public static final byte[] WITHHELD = "{\"$withheld\":\"erased under an earlier key\"}".getBytes(UTF_8);
 
-    /** The same for a row that {@code export --definitions} has found erased. */
+    /**
+     * The placeholder value of a row that was erased in the database from which {@code export --definitions} copied it.
+     * It keeps the connector from recording the row again.
+     */
     static final byte[] ERASED_BEFORE_IMPORT = "{\"$withheld\":\"erased in an earlier database\"}".getBytes(UTF_8);
 
-    /** How many bytes of values a read ahead keeps. */
+    /** The bytes of values after which a prefetch sends no further request. */
     private static final int AHEAD_BYTES_MAX = 4 << 20;
 
     public interface Visitor {
@@ -63,15 +72,15 @@ public record StoredRow(long sequence, boolean erased, byte @Nullable [] value) 
                 : of(revision.sequence(), revision.value());
     }
 
-    public static StoredRow read(StoreSnapshot moment, RowKey key) throws IOException {
-        Entry entry = moment.get(key.table(), key.bytes(), EntryDetail.VALUE);
+    public static StoredRow read(StoreSnapshot snapshot, RowKey key) throws IOException {
+        Entry entry = snapshot.get(key.table(), key.bytes(), EntryDetail.VALUE);
         return entry == null ? ABSENT : of(entry.revision());
     }
 
     /**
-     * Reads many records, page by page. The visitor also gets the absent ones.
+     * Reads the records under many keys, page by page. The visitor is also called for absent records.
      *
-     * @param at null for the present
+     * @param at the snapshot to read, or null for the current state
      */
     public static void readAll(LedgerServer server, @Nullable Cut at, Stream<RowKey> keys, Visitor visitor)
             throws IOException {
@@ -82,7 +91,10 @@ public record StoredRow(long sequence, boolean erased, byte @Nullable [] value) 
         }
     }
 
-    /** Reads one record, and of other ones as many as one request for each table brings. */
+    /**
+     * Reads the record under {@code key}, and prefetches as many of {@code others} as one request for each table
+     * returns.
+     */
     public static Map<RowKey, StoredRow> readAhead(
             LedgerServer server, @Nullable Cut at, RowKey key, Stream<RowKey> others) throws IOException {
         Map<RowKey, StoredRow> rows = new HashMap<>();
@@ -102,7 +114,10 @@ public record StoredRow(long sequence, boolean erased, byte @Nullable [] value) 
                 .values();
     }
 
-    /** Reads the first of some keys of one table, and returns how many that were. The server limits a page's bytes. */
+    /**
+     * Reads a prefix of these keys, which belong to one table, and returns its length. The server limits the bytes of a
+     * page.
+     */
     private static int readPage(LedgerServer server, @Nullable Cut at, List<RowKey> keys, Visitor visitor)
             throws IOException {
         TableName table = keys.get(0).table();
@@ -111,9 +126,10 @@ public record StoredRow(long sequence, boolean erased, byte @Nullable [] value) 
         BulkCalls.Found found =
                 server.execute(BulkCalls.lookup(table, page, at)).orElse(null);
         if (found == null) {
-            // An older server reads one key at a time.
-            StoreSnapshot moment = Task.await(server.store().read(at == null ? ReadPoint.NOW : ReadPoint.NOW.cut(at)));
-            visitor.visit(keys.get(0), read(moment, keys.get(0)));
+            // An older server has no bulk lookup, so read one key at a time.
+            StoreSnapshot snapshot =
+                    Task.await(server.store().read(at == null ? ReadPoint.NOW : ReadPoint.NOW.cut(at)));
+            visitor.visit(keys.get(0), read(snapshot, keys.get(0)));
             return 1;
         }
         Map<RowKey, StoredRow> present = new HashMap<>();

@@ -19,17 +19,21 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a follower knows about one table of the ledger. It has a record of its own, so a migration writes only that.
+ * A connector's persistent state for one ledger table. Each table has its own record in the position table, so a
+ * migration rewrites only that record.
  *
- * @param events whether it is an outbox
- * @param oids PostgreSQL's tables that were followed into it, the present one first. Only an id decides where a change
- *     goes
- * @param names the names that these have had in PostgreSQL, the present one first
- * @param membership the id of its place in the publication. After any change of it, the log may lack changes
- * @param definition the newest that was read. It may be ahead of the position
- * @param choice its numbers are those of the definition
- * @param awaitsRestored whether its successor is the same table after a restore, and nobody has chosen columns since
- * @param doubt null if each record equals its row at the position, apart from appended nulls
+ * @param events whether the table is an outbox
+ * @param oids the OIDs of the PostgreSQL tables that have been captured into this table, the current one first. Changes
+ *     are routed only by OID
+ * @param names the names that those tables have had in PostgreSQL, the current one first
+ * @param membership the OID of the table's row in {@code pg_publication_rel}. If it changes, the stream may lack
+ *     changes
+ * @param definition the most recently read definition, which may be newer than the position
+ * @param choice the column selection, whose column numbers are those of {@code definition}
+ * @param awaitsRestored whether the next table with this name is the same table after a restore, and no columns have
+ *     been selected since
+ * @param doubt why the table awaits a comparison; null if each record equals its row at the position, apart from
+ *     appended null columns
  */
 public record TableState(
         boolean events,
@@ -42,27 +46,33 @@ public record TableState(
         boolean awaitsRestored,
         @Nullable Doubt doubt) {
 
-    /** The field of a stored state that has the definition. Ledgers have this name, so it never changes. */
+    /**
+     * The JSON field of a stored state that holds the definition. Existing ledgers use this name, so it must not
+     * change.
+     */
     static final String DEFINITION_FIELD = "stamp";
 
-    /** The id of a table that the present database does not have. */
+    /** The OID stored for a table that has no counterpart in the current PostgreSQL database. */
     public static final long NO_OID = 0;
 
-    /** The place of a table that was published only before a restore. */
+    /** The {@link #membership} of a table that was in the publication only before a restore. */
     private static final long LOST_MEMBERSHIP = -1;
 
     public enum Status {
         FOLLOWED,
         /**
-         * It was dropped or replaced by a restore, and the ledger has its last change. A new table of its name
-         * continues it.
+         * The table was dropped, or replaced by a restore, and the ledger has its last change. A new table with its
+         * name continues its history.
          */
         DROPPED,
-        /** By {@code --remove}. */
+        /** The operator has stopped capturing the table with {@code --remove}. */
         REMOVED
     }
 
-    /** A table that is about to be copied, perhaps in the place of a former one. */
+    /**
+     * Returns the state of a newly added table, which is in doubt until its initial load completes. It keeps the OIDs
+     * and names of {@code former}, the table that it replaces, if any.
+     */
     public static TableState admitted(
             SourceTable found, boolean events, ColumnChoice choice, @Nullable TableState former, Doubt.Cause cause) {
         return new TableState(
@@ -85,7 +95,10 @@ public record TableState(
         return oids.get(0);
     }
 
-    /** False for a table of a schema that was removed before it was ever followed. */
+    /**
+     * Returns whether this connector has ever captured the table. It has not if the table was removed while it was
+     * waiting to be added, or if the state only holds an inherited column selection.
+     */
     public boolean wasPublished() {
         return status != Status.REMOVED || membership != 0;
     }
@@ -94,12 +107,15 @@ public record TableState(
         return names.get(0);
     }
 
-    /** Whether a restore has taken its id, and this was its last name. */
+    /** Returns whether the table lost its OID in a restore, and {@code name} was its last name in PostgreSQL. */
     public boolean isUnbound(String name) {
         return oid() == NO_OID && sourceName().equals(name);
     }
 
-    /** Takes the name and the definition of a new reading. The caller decides whether that starts a doubt. */
+    /**
+     * Returns this state with the name and definition from a new catalog read. The caller decides whether that puts the
+     * table in doubt.
+     */
     public TableState seenAs(SourceTable found) {
         SourceDefinition now = found.definition();
         return new TableState(
@@ -114,7 +130,10 @@ public record TableState(
                 doubt);
     }
 
-    /** Begins a doubt, or keeps the beginning of the present one. */
+    /**
+     * Returns this state with the table in doubt. If it already is, the doubt keeps its start time, and takes the cause
+     * with the higher precedence.
+     */
     public TableState doubted(Doubt.Cause cause, long since) {
         return with(
                 doubt == null
@@ -143,9 +162,13 @@ public record TableState(
                 doubt);
     }
 
-    /** @param ids takes the place of {@link #oids} */
-    public TableState boundTo(List<Long> ids, long place) {
-        return new TableState(events, ids, names, status, place, definition, choice, awaitsRestored, doubt);
+    /**
+     * Returns this state with other OIDs and another publication membership.
+     *
+     * @param ids replaces {@link #oids}
+     */
+    public TableState boundTo(List<Long> ids, long newMembership) {
+        return new TableState(events, ids, names, status, newMembership, definition, choice, awaitsRestored, doubt);
     }
 
     public TableState ended(Status end) {
@@ -162,20 +185,22 @@ public record TableState(
     }
 
     /**
-     * Binds it to a restored database. If its choice of columns is in doubt there, it ends, and the table waits as its
+     * Returns this state bound to the table's OID and column numbers in a restored database. If the column selection is
+     * ambiguous there, the state ends as if the table were dropped, and the restored table waits to be added as its
      * successor.
      *
-     * @param found null if that database lacks it
+     * @param found the table in the restored database, or null if that lacks it
      */
     public TableState restoredAs(@Nullable SourceTable found) {
-        // The old id of its place may now be that of another table's, which a removal would take out.
-        long place = found != null && found.membership() != 0 ? found.membership() : LOST_MEMBERSHIP;
+        // Discard the old membership OID. It may now be that of another table, which --remove would then take out of
+        // the publication.
+        long newMembership = found != null && found.membership() != 0 ? found.membership() : LOST_MEMBERSHIP;
         TableState unbound = new TableState(
                 events,
                 List.of(NO_OID),
                 found == null ? names : first(found.name(), names),
                 status,
-                wasPublished() ? place : 0,
+                wasPublished() ? newMembership : 0,
                 definition,
                 choice,
                 awaitsRestored || (status == Status.FOLLOWED && !choice.isAll()),
@@ -188,11 +213,13 @@ public record TableState(
             return status == Status.FOLLOWED ? unbound.ended(Status.DROPPED) : unbound;
         }
         ColumnChoice bound = unbound.choiceFor(found);
-        // pg_upgrade can keep the slot. Its changes are only readable if the numbers of dropped columns stay ruled out.
+        // pg_upgrade can keep the slot. Its pending changes can be decoded only if the numbers of dropped columns stay
+        // ruled out.
         if (doubt == null && found.definition().numberedColumns().containsAll(definition.numberedColumns())) {
             bound = bound.settled(definition.numberedColumns());
         }
-        // The definition keeps its names and types, so that the next reading records what else has changed.
+        // Only renumber the definition. It keeps its names and types, so that the next catalog read records what else
+        // has changed.
         return new TableState(
                 events,
                 List.of(found.oid()),
@@ -205,7 +232,10 @@ public record TableState(
                 doubt);
     }
 
-    /** Its choice for the same table or a successor. What was left out stays out. */
+    /**
+     * Returns this table's column selection, applied to its current definition or to a table that replaces it. Excluded
+     * columns stay excluded.
+     */
     public ColumnChoice choiceFor(SourceTable table) {
         return table.oid() == oid()
                 ? choice.learn(table.definition().numberedColumns())
@@ -213,8 +243,8 @@ public record TableState(
     }
 
     /**
-     * The columns of the same table or a successor that would be recorded, and whose names are new and suggest a
-     * secret.
+     * Returns the columns of this table, or of its replacement, that would be recorded although their names are new and
+     * suggest a secret.
      */
     public List<String> newSecretsIn(SourceTable table) {
         return table.suspiciousColumns(choiceFor(table)).stream()
@@ -223,8 +253,8 @@ public record TableState(
     }
 
     /**
-     * As {@link #choiceFor}, but new secrets wait. A key that was only renamed does not, because the ledger has its
-     * values.
+     * Returns the column selection of {@link #choiceFor}, with new secret-looking columns excluded until an operator
+     * decides. A key column that was only renamed is not excluded, because the ledger already has its values.
      */
     public ColumnChoice cautiousChoiceFor(SourceTable table) {
         List<String> secrets = new ArrayList<>(choice.takesNewColumns() ? newSecretsIn(table) : List.of());
@@ -234,7 +264,10 @@ public record TableState(
         return choiceFor(table).awaitingDecision(secrets, table.definition().numberedColumns());
     }
 
-    /** Names the columns that wait for an operator, and the options for both answers. Null if none waits. */
+    /**
+     * Returns a message that names the columns awaiting an operator's decision, and the options that exclude or record
+     * them. Returns null if there are none.
+     */
     public @Nullable String openDecision() {
         List<SourceColumn> waiting = definition.numberedColumns().stream()
                 .filter(choice::isUndecided)
@@ -257,20 +290,26 @@ public record TableState(
     }
 
     /**
-     * What a new database without the records keeps of it: the choice of columns, for the table that has its present
-     * name.
+     * Returns the state that a new database without this table's records inherits: only the column selection, for
+     * whichever table has the current name.
      */
     TableState onlyChoice() {
         return new TableState(
                 events, List.of(NO_OID), List.of(sourceName()), Status.REMOVED, 0, definition, choice, false, null);
     }
 
-    /** Whether it comes from {@link #onlyChoice}, so that nobody has removed the table from this follower. */
+    /**
+     * Returns whether this state comes from {@link #onlyChoice}. Its status is then {@code REMOVED}, although nobody
+     * has removed the table from this connector.
+     */
     public boolean isOnlyChoice() {
         return !wasPublished() && !choice.isAll();
     }
 
-    /** The present names of the recorded columns that a choice for the same table or a successor leaves out. */
+    /**
+     * Returns the current names of the previously recorded columns that the selection {@code next} excludes, in this
+     * table or its replacement.
+     */
     public List<String> columnsLostIn(SourceTable table, ColumnChoice next) {
         if (!wasPublished()) {
             return List.of();
@@ -287,7 +326,10 @@ public record TableState(
                 .toList();
     }
 
-    /** Why a table may not take over its choice until a person acts; null if it may. */
+    /**
+     * Returns why a replacement table may not inherit this column selection until an operator intervenes, or null if it
+     * may.
+     */
     public @Nullable FollowException objectionTo(SourceTable table) {
         if (table.oid() == oid()) {
             return null;
@@ -304,7 +346,8 @@ public record TableState(
                             : "Start the connector with --exclude for their new names. If they have none, start it"
                                     + " with --columns");
         }
-        // A rebuilt table may have any order. With the same shape, it may be a restored one with swapped names.
+        // Check the column order only if the table may be a restored one, because a rebuilt table can have any order.
+        // With the same types and names, it may be a restored table with swapped column names.
         boolean sameShape = status == Status.DROPPED && definition.hasShapeOf(table.definition());
         problem = awaitsRestored || sameShape ? binding.doubtAboutOrder() : null;
         return problem == null

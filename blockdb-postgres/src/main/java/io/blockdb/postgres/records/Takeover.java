@@ -16,15 +16,18 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 
 /**
- * Continues a follower of release 0.3.0 with its slot, publication, epoch and position, even inside a transaction.
+ * Upgrades the stored state of a release 0.3.0 connector, keeping its slot, publication, epoch and position, even in
+ * the middle of a transaction.
  *
- * <p>That release kept all tables in the record of the source, each with a fingerprint and no definition. An unchanged
- * fingerprint proves that nothing has happened since its last comparison. Then the present definition is as good as one
- * from that time.
+ * <p>That release stored all tables in the source's record, each with a catalog fingerprint instead of a definition. An
+ * unchanged fingerprint proves that the table has not been migrated since its last comparison, so the current
+ * definition can be adopted without another one.
  */
 public final class Takeover {
 
-    /** This must give exactly the text that 0.3.0 has stored. */
+    /**
+     * The query that computes a table's catalog fingerprint. It must give exactly the string that release 0.3.0 stored.
+     */
     private static final String FINGERPRINT = """
             WITH RECURSIVE root AS (SELECT * FROM pg_class WHERE oid = ?::oid), tree(oid, link) AS (
                 SELECT oid, '' FROM root
@@ -46,9 +49,12 @@ public final class Takeover {
 
     private Takeover() {}
 
-    /** Gives each table a definition. The result is stored with one conditional write, or by a check not at all. */
+    /**
+     * Converts a state of release 0.3.0: each table gets its current definition, and is put in doubt if its fingerprint
+     * has changed. The caller stores the result with a conditional write, or only uses it for a read-only check.
+     */
     public static FollowState convert(Source source, FollowState old) throws SQLException, IOException {
-        // Fingerprints and definitions come from one snapshot, so no migration fits between them.
+        // Read fingerprints and definitions in one snapshot, so that no migration can fall between them.
         source.sql().execute("BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY");
         SourceCatalog.Reading reading = new SourceCatalog(source).read(old.oids(old.followed()));
         Map<TableName, TableState> tables = new TreeMap<>();
@@ -64,7 +70,8 @@ public final class Takeover {
             tables.put(name, found == null ? judged : judged.seenAs(found));
         }
         source.sql().execute("COMMIT");
-        // 0.3.0 did not store the owner. If the version differs, a new owner cannot be told from new options.
+        // Release 0.3.0 did not store the publication's owner. If the version differs, a new owner cannot be
+        // distinguished from new options, so keep the old version.
         Publication.Version now = reading.publication();
         boolean unaltered = now.oid() == old.publication().oid()
                 && now.version() == old.publication().version();
@@ -72,7 +79,8 @@ public final class Takeover {
     }
 
     /**
-     * Each definition has only the key's columns, and the fingerprint in the place of its files. It equals no real one.
+     * Parses the tables in a state of release 0.3.0. Each gets a stand-in definition with only the key columns, and the
+     * fingerprint as its {@code files}, so it equals no real definition.
      */
     static Map<TableName, TableState> parseTables(ResponseFields state) throws IOException {
         Map<TableName, TableState> tables = new TreeMap<>();
@@ -109,7 +117,7 @@ public final class Takeover {
         return tables;
     }
 
-    /** Each followed table has the publication's version. */
+    /** Extracts the publication's version from a state of release 0.3.0, which stores it with each captured table. */
     static Publication.Version parsePublication(ResponseFields state) throws IOException {
         long version = 0;
         for (ResponseFields table : SourceCatalog.objects(state, "tables")) {
@@ -118,7 +126,10 @@ public final class Takeover {
         return new Publication.Version(state.number("publication"), version, 0);
     }
 
-    /** A part of {@code PLACE/VERSION}. */
+    /**
+     * Parses one half of a table's field {@code membership}, {@code OID/VERSION}: the OID of its
+     * {@code pg_publication_rel} row (0) or the publication's version (1). Returns 0 if the field has another form.
+     */
     private static long membership(ResponseFields table, int part) throws IOException {
         String[] parts = table.text("membership").split("/", -1);
         return parts.length == 2 ? Long.parseLong(parts[part]) : 0;

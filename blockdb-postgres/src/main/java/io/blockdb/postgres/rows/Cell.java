@@ -8,9 +8,10 @@ import java.security.MessageDigest;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One column of a row, as PostgreSQL has sent it.
+ * The value of one column in a row, as PostgreSQL sent it.
  *
- * @param text PostgreSQL's text of the value, or the JSON that stands for a value without a text
+ * @param text the value in PostgreSQL's text format, or the JSON that stands for a null or hashed value. Empty for an
+ *     unchanged TOAST value
  */
 public record Cell(Kind kind, String text) {
 
@@ -20,9 +21,9 @@ public record Cell(Kind kind, String text) {
     enum Kind {
         TEXT,
         NULL,
-        /** Too long for any record, so only its hash was kept. */
+        /** The value is too long for any record, so only its hash was kept. */
         HASHED,
-        /** A long value that an update has not changed. The log leaves it out. */
+        /** A TOAST value that an update did not change, and that the WAL therefore omits. */
         UNCHANGED
     }
 
@@ -42,7 +43,10 @@ public record Cell(Kind kind, String text) {
         return of(utf8, 0, utf8.length);
     }
 
-    /** The JSON that replaces the text in a record that would be too large. */
+    /**
+     * Returns the JSON with the value's SHA-256 and length, which replaces the value in a record that would be too
+     * large.
+     */
     String digest() {
         byte[] utf8 = text.getBytes(UTF_8);
         return kind == Kind.TEXT ? digest(utf8, 0, utf8.length) : text;

@@ -25,22 +25,23 @@ import org.postgresql.replication.LogSequenceNumber;
 import org.postgresql.replication.PGReplicationStream;
 
 /**
- * The messages of a slot. A thread reads a little ahead, and keeps the connection alive while BlockDB is slow.
+ * The pgoutput messages of a logical replication slot. A reader thread fills a bounded queue, and keeps the connection
+ * alive while BlockDB is slow.
  *
- * <p>The messages have the order in which the application wrote them. PostgreSQL sorts them by LSN, but the LSN of a
- * context is the end of its WAL record, and that of a change is the start. So a context may have the LSN of the changes
- * after it. If they are in different subtransactions, PostgreSQL sends them in any order. The changes of one LSN
- * therefore wait until another LSN comes, and a context passes them. Changes keep their order, so a position inside a
- * transaction keeps its meaning.
+ * <p>Messages are delivered in the order in which the application wrote them. PostgreSQL sorts them by LSN, but the LSN
+ * of a logical decoding message is the end of its WAL record, and that of a change is the start. A message can
+ * therefore share its LSN with the changes after it, and if they are in different subtransactions, PostgreSQL sends
+ * them in any order. So the changes of one LSN are held back until another LSN arrives, and a logical decoding message
+ * overtakes them. Changes keep their relative order, so a position inside a transaction stays valid.
  *
- * <p>Each status that it sends asks for a keepalive. So a sound connection is never silent, and the deadline of its
- * socket finds a lost one.
+ * <p>Each standby status update requests a keepalive. A healthy connection is therefore never silent, and the socket's
+ * deadline detects a lost one.
  *
- * <p>PostgreSQL's shutdown waits until the stream has confirmed everything, or has ended. While BlockDB does not
- * answer, the follower can do neither, so the reading thread ends the stream. It does so only for a shutdown: a slow
- * step, such as a large truncation, must not cost the connection.
+ * <p>PostgreSQL's shutdown waits until the stream has confirmed everything or has ended. While BlockDB does not
+ * respond, the connector's main thread can do neither, so the reader thread ends the stream. It does so only for a
+ * shutdown: a slow step, such as a large truncation, must not lose the connection.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: only one thread at a time may call the public methods.
  */
 public final class ChangeStream implements AutoCloseable {
 
@@ -48,35 +49,44 @@ public final class ChangeStream implements AutoCloseable {
     private static final long STATUS_MILLIS = 100;
     private static final long IDLE_PAUSE_MILLIS = 4;
 
-    /** After this time without a poll, the reader asks whether PostgreSQL is waiting to shut down. */
+    /**
+     * After this long without a call of {@link #poll}, the reader thread checks whether PostgreSQL is waiting to shut
+     * down.
+     */
     private static final Duration STALL_PERIOD = Duration.ofSeconds(3);
 
     private final SqlSession replication;
     private final PGReplicationStream stream;
     private final BlockingQueue<Queued> queue = new LinkedBlockingQueue<>();
-    private final Semaphore room = new Semaphore(QUEUE_BYTES);
+    private final Semaphore capacity = new Semaphore(QUEUE_BYTES);
     private final Thread reader = new Thread(this::read, "blockdb-follow-stream");
     private volatile long confirmed;
     private volatile @Nullable Throwable failure;
     private volatile boolean sawNonTransactional;
 
-    /** Set by each poll, and cleared by the reader once in each period. */
+    /**
+     * Whether {@link #poll} was called in the current stall period. The reader thread clears the flag at the end of
+     * each period.
+     */
     private volatile boolean polled;
 
     private final Interval stall = new Interval(STALL_PERIOD);
 
-    /** When the reader last sent a status. */
-    private long statusAt = System.nanoTime();
+    /** The {@link System#nanoTime} at which the reader thread last sent a standby status update. */
+    private long lastStatusNanos = System.nanoTime();
 
-    /** The room that was freed, but not yet given back. Waking the reader for each message would be slow. */
-    private int freed;
+    /**
+     * The bytes of consumed messages whose queue capacity has not been released yet. Waking the reader thread for each
+     * message would be slow.
+     */
+    private int unreleasedBytes;
 
-    /** What the trigger has last sent in this transaction. Only the reader uses it. */
+    /** The author trigger's last message in the current transaction, or null. Confined to the reader thread. */
     private @Nullable LogMessage lastOfTrigger;
 
     private record Queued(LogMessage message, int bytes) {}
 
-    /** Begins where the slot was last confirmed. */
+    /** Starts streaming from the slot's {@code confirmed_flush_lsn}. */
     public ChangeStream(SqlSession replication, String slot, ConnectorName name) throws SQLException {
         this.replication = replication;
         stream = replication
@@ -88,7 +98,7 @@ public final class ChangeStream implements AutoCloseable {
                 .withSlotOption("proto_version", 1)
                 .withSlotOption("publication_names", name.inSource())
                 .withSlotOption("messages", true)
-                // The driver would otherwise confirm what the ledger does not have.
+                // With automatic flush, the driver would confirm LSNs that the ledger does not have yet.
                 .withAutomaticFlush(false)
                 .withStatusInterval(20, TimeUnit.SECONDS)
                 .start();
@@ -96,19 +106,22 @@ public final class ChangeStream implements AutoCloseable {
         reader.start();
     }
 
-    /** The next message, or null if none comes in this time. A failure is thrown after all messages before it. */
+    /**
+     * Returns the next message, or null if none arrives within {@code millis}. A stream failure is thrown only after
+     * all messages received before it.
+     */
     public @Nullable LogMessage poll(long millis) throws IOException, SQLException {
         if (!polled) {
             polled = true;
         }
-        if (freed > QUEUE_BYTES / 4 || queue.isEmpty()) {
-            room.release(freed);
-            freed = 0;
+        if (unreleasedBytes > QUEUE_BYTES / 4 || queue.isEmpty()) {
+            capacity.release(unreleasedBytes);
+            unreleasedBytes = 0;
         }
         try {
             Queued next = queue.poll(millis, TimeUnit.MILLISECONDS);
             if (next != null) {
-                freed += next.bytes();
+                unreleasedBytes += next.bytes();
                 return next.message();
             }
         } catch (InterruptedException e) {
@@ -125,12 +138,16 @@ public final class ChangeStream implements AutoCloseable {
         throw new IllegalStateException(failure);
     }
 
-    /** Whether the next poll returns a message, and so throws no failure of the stream. */
+    /**
+     * Returns whether a message is queued, so that the next {@link #poll} returns it and cannot throw a stream failure.
+     */
     public boolean hasMessage() {
         return !queue.isEmpty();
     }
 
-    /** Lets PostgreSQL forget all commits before an LSN. */
+    /**
+     * Confirms an LSN with the next status update, so that the slot advances and never resends the commits before it.
+     */
     public void confirm(long lsn) {
         confirmed = lsn;
     }
@@ -179,7 +196,10 @@ public final class ChangeStream implements AutoCloseable {
         }
     }
 
-    /** The trigger sends its message for each statement, and often the same one. */
+    /**
+     * Returns whether a message equals the author trigger's previous one, and can be dropped. The trigger emits a
+     * message for each statement, and often the same one.
+     */
     private boolean isRepeated(LogMessage message) {
         return message.equals(lastOfTrigger);
     }
@@ -193,8 +213,8 @@ public final class ChangeStream implements AutoCloseable {
     }
 
     /**
-     * The changes of one LSN, and the relations and types among them. COPY gives one LSN to a page of rows, which may
-     * be long.
+     * Holds back the changes that share one LSN, with the Relation and Type messages among them. {@code COPY} gives one
+     * LSN to a whole page of rows, which may be large, so the excess spills to a {@link Spool}.
      */
     private final class HeldChanges implements Closeable {
 
@@ -218,7 +238,10 @@ public final class ChangeStream implements AutoCloseable {
             });
         }
 
-        /** Queues them if the next message has another LSN, as a commit always does. A relation or type has no LSN. */
+        /**
+         * Queues the held messages if the next message has another LSN, as a commit always does. Relation and Type
+         * messages have no LSN, and release nothing.
+         */
         void reach(LogSequenceNumber next) throws IOException, SQLException, InterruptedException {
             if (next.equals(lsn) || next.equals(LogSequenceNumber.INVALID_LSN)) {
                 return;
@@ -246,7 +269,7 @@ public final class ChangeStream implements AutoCloseable {
 
     private void enqueue(LogMessage message, int length) throws SQLException, InterruptedException {
         int bytes = Math.min(length, QUEUE_BYTES);
-        while (!room.tryAcquire(bytes, STATUS_MILLIS, TimeUnit.MILLISECONDS)) {
+        while (!capacity.tryAcquire(bytes, STATUS_MILLIS, TimeUnit.MILLISECONDS)) {
             sendStatus();
         }
         queue.add(new Queued(message, bytes));
@@ -255,18 +278,18 @@ public final class ChangeStream implements AutoCloseable {
     private void sendStatus() throws SQLException {
         LogSequenceNumber lsn = LogSequenceNumber.valueOf(confirmed);
         long millis = lsn.equals(stream.getLastFlushedLSN()) ? STATUS_MILLIS : IDLE_PAUSE_MILLIS;
-        if (System.nanoTime() - statusAt >= TimeUnit.MILLISECONDS.toNanos(millis)) {
+        if (System.nanoTime() - lastStatusNanos >= TimeUnit.MILLISECONDS.toNanos(millis)) {
             stream.setFlushedLSN(lsn);
             stream.setAppliedLSN(lsn);
             stream.forceUpdateStatus();
-            statusAt = System.nanoTime();
+            lastStatusNanos = System.nanoTime();
             if (stall.isDue()) {
-                giveWayToShutdown();
+                abortIfServerStopping();
             }
         }
     }
 
-    private void giveWayToShutdown() throws SQLException {
+    private void abortIfServerStopping() throws SQLException {
         if (!polled && replication.isServerStopping()) {
             replication.abort();
             throw new SQLException("the server is shutting down", Source.CONNECTION_FAILURE);
@@ -274,7 +297,9 @@ public final class ChangeStream implements AutoCloseable {
         polled = false;
     }
 
-    /** Cuts the connection, because an orderly end would first read the rest of a transaction into memory. */
+    /**
+     * Aborts the connection, because an orderly close would first read the rest of the current transaction into memory.
+     */
     @Override
     public void close() throws SQLException {
         reader.interrupt();

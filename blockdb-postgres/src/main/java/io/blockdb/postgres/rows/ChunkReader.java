@@ -26,17 +26,21 @@ import java.util.concurrent.FutureTask;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a table in chunks, in the order of its key's index. It holds the table's lock only while PostgreSQL reads one
- * chunk.
+ * Reads a PostgreSQL table in chunks, in the order of its key's index (keyset pagination). It holds the table's lock
+ * only while PostgreSQL reads one chunk.
  *
- * <p>One request takes the lock, fills a cursor and commits. The rows are fetched afterwards. So the lock never depends
- * on this process: a reader that stalls in the middle of a plain query would keep it beyond any time-out.
+ * <p>A single request takes the lock, fills a {@code WITH HOLD} cursor and commits, and the rows are fetched
+ * afterwards. Releasing the lock therefore never depends on this process. A client that stalled in the middle of a
+ * plain query would keep the lock beyond any timeout.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class ChunkReader {
 
-    /** Below PostgreSQL's usual deadlock_timeout, so that the follower gives way and the application does not. */
+    /**
+     * The {@code lock_timeout} of a chunk query. It is below PostgreSQL's default {@code deadlock_timeout}, so in a
+     * deadlock the connector's query aborts, not the application's.
+     */
     private static final int LOCK_MILLIS = 100;
 
     private static final int STATEMENT_MILLIS = 500;
@@ -44,10 +48,13 @@ public final class ChunkReader {
     private static final int ROWS_MIN = 16;
     private static final int ROWS_MAX = 20_000;
 
-    /** The commit reads the long values, and no time-out stops it. This also bounds the heap. */
+    /**
+     * The approximate size limit of a chunk. It bounds the heap, and the duration of the commit, which reads the TOAST
+     * values and is subject to no timeout.
+     */
     private static final long BYTES_MAX = 6 << 20;
 
-    /** About what a cell takes in the heap beside its text. */
+    /** The approximate heap overhead of a cell, beyond its text. */
     private static final int CELL_BYTES = 32;
 
     private static final String QUERY_CANCELED = "57014";
@@ -56,16 +63,25 @@ public final class ChunkReader {
     private final HashSecret secret;
     private final @Nullable String snapshot;
     private final TypeConverters types;
-    private int rows = 1_000;
+    private int rowLimit = 1_000;
     private int statementMillis = STATEMENT_MILLIS;
 
-    /** The key of the last row that was passed; empty at the start. */
-    private List<String> after = List.of();
+    /** The key column values after which the next chunk begins; empty for the first chunk. */
+    private List<String> lastKey = List.of();
 
-    /** @param last whether no row follows it */
+    /**
+     * Consecutive rows of a table, in key order.
+     *
+     * @param last whether the table has no rows after these
+     */
     public record Chunk(RowFormat format, List<List<Cell>> rows, boolean last) {}
 
-    /** @param snapshot an exported one that all chunks read; null if each reads the present */
+    /**
+     * Creates a reader that starts at the table's first row.
+     *
+     * @param snapshot the name of an exported snapshot in which all chunks are read; null to read each in a new
+     *     snapshot
+     */
     public ChunkReader(Source source, HashSecret secret, @Nullable String snapshot) {
         this.source = source;
         this.secret = secret;
@@ -73,17 +89,17 @@ public final class ChunkReader {
         this.types = new TypeConverters(source);
     }
 
-    /** Makes the next chunk begin after this one. Until then, the same rows are read again. */
+    /** Advances the reader past a chunk. Until then, {@link #read} starts at the same row again. */
     public void pass(Chunk chunk) {
         if (!chunk.rows().isEmpty()) {
-            after = chunk.format().keyTexts(chunk.rows().get(chunk.rows().size() - 1));
+            lastKey = chunk.format().keyTexts(chunk.rows().get(chunk.rows().size() - 1));
         }
     }
 
     /**
-     * Returns null if the table is locked, too slow, or no longer as described. The result counts only if a later
-     * reading finds the same definition: a rewritten table looks empty to an older snapshot, and enum labels are
-     * printed after the lock has ended.
+     * Reads the next chunk. Returns null if the table is locked, the query times out, or the table no longer matches
+     * its definition. The chunk is valid only if a later catalog read finds the same definition: a rewritten table
+     * looks empty in an older snapshot, and enum labels are converted to text after the lock is released.
      */
     public @Nullable Chunk read(SourceTable table, ColumnChoice choice) throws IOException, SQLException {
         SourceDefinition definition = table.definition();
@@ -99,17 +115,19 @@ public final class ChunkReader {
             }
             source.sql().execute("ROLLBACK; CLOSE ALL");
             if (state.equals(QUERY_CANCELED)) {
-                // Planning alone can take that long with thousands of partitions. The comparison must still end.
+                // Reduce the chunk size, and at the minimum raise the timeout instead. With thousands of partitions
+                // planning alone can exceed it, and the comparison must still finish.
                 statementMillis =
-                        rows > ROWS_MIN ? statementMillis : Math.min(2 * statementMillis, STATEMENT_MILLIS_MAX);
-                rows = Math.max(ROWS_MIN, rows / 8);
+                        rowLimit > ROWS_MIN ? statementMillis : Math.min(2 * statementMillis, STATEMENT_MILLIS_MAX);
+                rowLimit = Math.max(ROWS_MIN, rowLimit / 8);
             }
             return null;
         }
     }
 
     /**
-     * Runs {@link #read} in another thread. Until it is awaited, nobody may use this reader or the source's connection.
+     * Runs {@link #read} in a new thread. Until the task is awaited, nobody may use this reader or the source's
+     * connection.
      */
     public FutureTask<@Nullable Chunk> readInBackground(SourceTable table, ColumnChoice choice) {
         FutureTask<@Nullable Chunk> task = new FutureTask<>(() -> read(table, choice));
@@ -135,7 +153,10 @@ public final class ChunkReader {
         }
     }
 
-    /** A migration can break the query in many ways, such as by a key that no longer takes the last value. */
+    /**
+     * Returns whether a failed query is explained by a change of the table's definition. A migration can break the
+     * query in many ways, for example with a key type that no longer accepts the last key read.
+     */
     private boolean hasChanged(SourceTable table, SQLException failure) throws IOException, SQLException {
         if (SqlSession.isTransient(failure)) {
             return false;
@@ -148,8 +169,8 @@ public final class ChunkReader {
 
     private String declaration(SourceTable table) throws SQLException {
         SourceDefinition definition = table.definition();
-        // Asks for each column whether its values can be long.
-        // For the key, also asks for its base type and the schema of its operators.
+        // For each column, look up whether its values can be long. For key columns, the base type and the schema of its
+        // operators are needed too.
         Map<String, List<String>> facts = new HashMap<>();
         for (List<String> row : source.sql().run("""
                 SELECT attname, (attstorage <> 'p' OR attlen < 0)::text,
@@ -168,7 +189,7 @@ public final class ChunkReader {
             columns.add(name + " AS c" + column.number());
             aliases.add("c" + column.number());
             if (Boolean.parseBoolean(facts(facts, column.name()).get(1))) {
-                // Only a compressed value must be read to learn its size.
+                // Estimate each row's size. Only a compressed value must be read to find its size.
                 size.add(("CASE WHEN pg_catalog.pg_column_compression(%1$s) IS NULL"
                                 + " THEN coalesce(pg_catalog.pg_column_size(%1$s), 0)"
                                 + " ELSE pg_catalog.octet_length(%1$s::text) END")
@@ -181,12 +202,14 @@ public final class ChunkReader {
         for (int i = 0; i < definition.key().size(); i++) {
             List<String> key = facts(facts, definition.key().get(i));
             order.add("t." + SqlSession.identifier(key.get(0)) + "::" + key.get(2));
-            bound.add(after.isEmpty() ? "" : SqlSession.literal(after.get(i)) + "::" + key.get(2));
-            // The > of an extension's type, such as citext, must be the one by which the index sorts.
+            bound.add(lastKey.isEmpty() ? "" : SqlSession.literal(lastKey.get(i)) + "::" + key.get(2));
+            // Add the operators' schema to the search path, so that > on an extension type such as citext is the
+            // operator by which the index sorts.
             path.add(key.get(3).isEmpty() ? "pg_catalog" : key.get(3));
         }
-        // The division fails if the name has gone to another table.
-        // The commit ignores the time-out, so MOVE runs the query first. The commit then finds the pages in memory.
+        // The division by zero fails the request if the table's name now belongs to another table. COMMIT materialises
+        // the cursor and ignores statement_timeout, so MOVE runs the query first, under the timeout, and leaves its
+        // pages cached.
         return """
                 BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; %1$s
                 SET LOCAL lock_timeout = %2$s; SET LOCAL statement_timeout = %3$s; SET LOCAL search_path = %4$s, pg_temp;
@@ -207,8 +230,8 @@ public final class ChunkReader {
                         columns,
                         size,
                         order,
-                        after.isEmpty() ? "" : "WHERE (" + order + ") > (" + bound + ")",
-                        rows,
+                        lastKey.isEmpty() ? "" : "WHERE (" + order + ") > (" + bound + ")",
+                        rowLimit,
                         BYTES_MAX);
     }
 
@@ -235,9 +258,10 @@ public final class ChunkReader {
             }
         }
         boolean full = bytes >= BYTES_MAX;
-        Chunk chunk = new Chunk(format, fetched, !full && fetched.size() < rows);
-        // PostgreSQL measures every row up to the limit, so that should not be far above what fits.
-        rows = Math.max(ROWS_MIN, Math.min(ROWS_MAX, full ? fetched.size() + 1 : 4 * rows));
+        Chunk chunk = new Chunk(format, fetched, !full && fetched.size() < rowLimit);
+        // Adapt the row limit. PostgreSQL computes the size of every row up to the limit, so it should not be far above
+        // what fits.
+        rowLimit = Math.max(ROWS_MIN, Math.min(ROWS_MAX, full ? fetched.size() + 1 : 4 * rowLimit));
         return chunk;
     }
 }

@@ -17,45 +17,58 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A message of PostgreSQL's plugin pgoutput, in version 1 of its protocol. */
+/** A message of PostgreSQL's logical decoding plugin pgoutput, in version 1 of its protocol. */
 public sealed interface LogMessage {
 
     int CONTEXT_BYTES_MAX = 64 << 10;
 
-    /** PostgreSQL counts time from the year 2000. */
+    /** PostgreSQL's epoch, 2000-01-01, in microseconds since the Unix epoch. */
     long EPOCH_MICROS = 946_684_800_000_000L;
 
-    /** @param lsn where the transaction's commit begins. It identifies the transaction, as no LSN of a row does */
+    /**
+     * The start of a transaction.
+     *
+     * @param lsn the LSN at which the transaction's commit record begins. It identifies the transaction, which the LSN
+     *     of a row change does not
+     * @param micros the commit time, in microseconds since the Unix epoch
+     */
     record Begin(long lsn, long micros, long xid) implements LogMessage {}
 
     record Commit(long endLsn) implements LogMessage {}
 
-    /** Between transactions: all commits before an LSN have been sent. */
+    /** Reports, between transactions, that all commits before an LSN have been sent. */
     record Keepalive(long lsn) implements LogMessage {}
 
-    /** @param identity the columns that the log has of an old row */
+    /**
+     * The description of a table, which pgoutput sends before its first change and after its definition changes.
+     *
+     * @param fullIdentity whether the table has {@code REPLICA IDENTITY FULL}
+     * @param identity the columns of the replica identity, which the WAL has for an old row
+     */
     record Relation(long oid, boolean fullIdentity, List<RowFormat.Column> columns, Set<String> identity)
             implements LogMessage {}
 
     /**
-     * A user's type that the next relation has.
+     * The description of a user-defined type that the next Relation message uses.
      *
-     * @param builtIn the name of the type, or for a domain of its base type, if that is PostgreSQL's own; otherwise
-     *     empty
+     * @param builtIn the type's name, or for a domain its base type's name, if that is a built-in type; otherwise empty
      */
     record Type(long oid, String builtIn) implements LogMessage {}
 
     /**
-     * An insert, update or delete.
+     * An insert, update or delete in the table with the OID {@code relation}.
      *
-     * @param before at least the old key; empty for an insert
-     * @param after empty for a delete
+     * @param before the old row, of which only the key columns are guaranteed; empty for an insert
+     * @param after the new row; empty for a delete
      */
     record Change(long relation, List<Cell> before, List<Cell> after) implements LogMessage {}
 
     record Truncate(List<Long> relations) implements LogMessage {}
 
-    /** What the application or the {@link AuthorTrigger} says about a transaction. */
+    /**
+     * A transactional logical decoding message, with which the application or the {@link AuthorTrigger} names a user or
+     * a reason.
+     */
     record Context(String text, boolean fromTrigger) implements LogMessage {
 
         public Claim claim() {
@@ -64,12 +77,12 @@ public sealed interface LogMessage {
     }
 
     /**
-     * A message for BlockDB that the application has sent as not transactional. The log does not say which transaction
-     * it means.
+     * A logical decoding message for BlockDB that the application emitted as non-transactional. It is ignored, because
+     * the WAL does not link it to a transaction.
      */
     record NonTransactional() implements LogMessage {}
 
-    /** About what it takes in the heap. */
+    /** Returns the approximate bytes that the message takes in the heap. */
     default long weight() {
         long weight = this instanceof Context context ? context.text().length() : 0;
         if (this instanceof Change change) {
@@ -82,7 +95,10 @@ public sealed interface LogMessage {
         return weight;
     }
 
-    /** Writes a message from inside a transaction for {@link #readFrom}. These bytes do not outlive the process. */
+    /**
+     * Serialises a message from inside a transaction, for {@link #readFrom}. The format is only for temporary files,
+     * which do not outlive the process.
+     */
     default void writeTo(DataOutput out) throws IOException {
         if (this instanceof Change change) {
             out.writeByte('U');
@@ -153,7 +169,7 @@ public sealed interface LogMessage {
         return new Truncate(relations);
     }
 
-    @SuppressWarnings("EnumOrdinal") // Only this process reads the number.
+    @SuppressWarnings("EnumOrdinal") // Only this process reads the ordinal back.
     private static void writeRow(DataOutput out, List<Cell> row) throws IOException {
         out.writeShort(row.size());
         for (Cell cell : row) {
@@ -183,7 +199,10 @@ public sealed interface LogMessage {
         return new String(utf8, UTF_8);
     }
 
-    /** Returns null for a message that means nothing to a follower. */
+    /**
+     * Decodes a pgoutput message. Returns null for one that the connector ignores: an Origin message, or a logical
+     * decoding message with another prefix.
+     */
     static @Nullable LogMessage decode(ByteBuffer in) throws SQLException {
         char type = (char) in.get();
         return switch (type) {
@@ -201,15 +220,15 @@ public sealed interface LogMessage {
 
     private static Relation relation(ByteBuffer in) {
         long oid = id(in);
-        string(in); // its schema
-        string(in); // its name
+        string(in); // skip the table's schema
+        string(in); // skip the table's name
         boolean full = in.get() == 'f';
         List<RowFormat.Column> columns = new ArrayList<>();
         Set<String> identity = new HashSet<>();
         for (int left = in.getShort(); left > 0; left--) {
             boolean identifies = (in.get() & 1) != 0;
             RowFormat.Column column = new RowFormat.Column(string(in), id(in));
-            in.getInt(); // the type's modifier
+            in.getInt(); // skip the type modifier
             columns.add(column);
             if (identifies) {
                 identity.add(column.name());
@@ -232,7 +251,8 @@ public sealed interface LogMessage {
         }
         List<Cell> after = tuple(in);
         for (int i = 0; i < after.size(); i++) {
-            // In an old row, NULL also stands for a column outside the identity.
+            // Take an unchanged TOAST value from the old row, unless that has NULL, which also stands for a column
+            // outside the replica identity.
             if (after.get(i).kind() == Cell.Kind.UNCHANGED && first.get(i).kind() != Cell.Kind.NULL) {
                 after.set(i, first.get(i));
             }
@@ -241,7 +261,7 @@ public sealed interface LogMessage {
     }
 
     private static List<Cell> tuple(ByteBuffer in) {
-        in.get(); // whether it is new, old or a key
+        in.get(); // skip the tuple's kind: new row, old row or old key
         List<Cell> cells = new ArrayList<>();
         for (int left = in.getShort(); left > 0; left--) {
             byte kind = in.get();
@@ -258,13 +278,13 @@ public sealed interface LogMessage {
 
     private static Truncate truncate(ByteBuffer in) {
         int count = in.getInt();
-        in.get(); // its options
+        in.get(); // skip the CASCADE and RESTART IDENTITY flags
         return new Truncate(Stream.generate(() -> id(in)).limit(count).toList());
     }
 
     private static @Nullable LogMessage context(ByteBuffer in) {
         boolean transactional = (in.get() & 1) != 0;
-        in.getLong(); // its LSN
+        in.getLong(); // skip the message's LSN
         String prefix = string(in);
         boolean fromTrigger = transactional && prefix.equals(AuthorTrigger.PREFIX);
         if (!fromTrigger && !prefix.equals("blockdb")) {

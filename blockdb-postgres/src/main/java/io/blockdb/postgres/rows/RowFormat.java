@@ -21,17 +21,23 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns the rows of one table into keys and values. The stream, the copy and the check all use it. So it is the only
- * place where columns are left out and keys are hashed.
+ * Converts the rows of one table into record keys and JSON values. The replication stream, table comparisons and the
+ * consistency check all use it, so it is the only place where columns are excluded and keys are hashed.
  */
 public final class RowFormat {
 
-    /** Leaves room below a server's limit for columns that are too short to be hashed. */
+    /**
+     * The record size above which the largest columns are replaced by their hashes. It leaves a margin below the
+     * server's limit for columns that are too short to be hashed.
+     */
     static final int VALUE_BYTES_MAX = 4_000_000;
 
     private static final int DIGEST_LENGTH = 100;
 
-    /** Stands for a value that only a comparison can find. An older value might give a row that never existed. */
+    /**
+     * The placeholder for a column value that only a table comparison can supply. Substituting an older value could
+     * produce a row that never existed.
+     */
     private static final String UNKNOWN = "{\"$unknown\":\"not in the log\"}";
 
     private final List<Column> columns;
@@ -42,17 +48,21 @@ public final class RowFormat {
     private final ColumnFilter filter;
     private final int[] key;
 
-    /** The members of a record. */
-    private final List<String> members;
+    /** The names of the columns that are not excluded, which are the JSON fields of a record. */
+    private final List<String> fieldNames;
 
-    /** @param type the id of its type */
+    /**
+     * A column as pgoutput describes it.
+     *
+     * @param type the OID of the column's type
+     */
     public record Column(String name, long type) {}
 
     /**
-     * The value of a record.
+     * A row converted to the value of its record.
      *
      * @param hashed whether a column was replaced by its hash
-     * @param incomplete whether a column is unknown
+     * @param incomplete whether a column has the placeholder for an unknown value
      */
     public record Value(byte[] json, boolean hashed, boolean incomplete) {}
 
@@ -62,7 +72,7 @@ public final class RowFormat {
         this.types = types;
         this.filter = filter;
         names = columns.stream().map(Column::name).toList();
-        members = IntStream.range(0, names.size())
+        fieldNames = IntStream.range(0, names.size())
                 .filter(i -> !filter.omits(i))
                 .mapToObj(names::get)
                 .toList();
@@ -73,19 +83,22 @@ public final class RowFormat {
         }
     }
 
-    /** The columns of a definition as the log describes them. */
+    /** Returns a definition's columns in the form in which pgoutput describes them. */
     public static List<Column> columnsOf(SourceDefinition definition) {
         return definition.columns().stream()
                 .map(column -> new Column(column.name(), column.type()))
                 .toList();
     }
 
-    /** How many cells a row has. */
+    /** Returns the number of cells in a row, including excluded columns. */
     public int width() {
         return names.size();
     }
 
-    /** PostgreSQL's texts of the key's columns. They are for queries, and must not be stored. */
+    /**
+     * Returns the values of the key columns in PostgreSQL's text format. They are never hashed, so they are for queries
+     * and must not be stored as they are.
+     */
     List<String> keyTexts(List<Cell> row) {
         return IntStream.of(key).mapToObj(column -> row.get(column).text()).toList();
     }
@@ -94,7 +107,7 @@ public final class RowFormat {
         return filter.key(RowKeys.join(keyTexts(row)));
     }
 
-    /** Whether a row has an enum label that its type no longer has. */
+    /** Returns whether a row contains an enum label that its type no longer has. */
     public boolean hasUnknownLabel(List<Cell> row) {
         for (int i = 0; i < row.size(); i++) {
             if (columns.get(i).type() >= SourceDefinition.FIRST_USER_TYPE
@@ -106,7 +119,12 @@ public final class RowFormat {
         return false;
     }
 
-    /** @param earlier the fields of the row before the update, for its unchanged cells */
+    /**
+     * Converts a row into the JSON value of its record.
+     *
+     * @param earlier the record's fields before an update, which supply the unchanged TOAST values. A value that is
+     *     missing there becomes unknown
+     */
     public Value value(List<Cell> row, Map<String, String> earlier) {
         String[] fields = new String[row.size()];
         long characters = 0;
@@ -128,19 +146,22 @@ public final class RowFormat {
             }
             characters += fields[i].length();
         }
-        // A character has at most three bytes.
+        // Count bytes only if the record may be too large: a char takes at most three bytes in UTF-8.
         boolean shrunk = 3 * characters > VALUE_BYTES_MAX && shrink(row, fields);
         return new Value(join(fields), hashed || shrunk, incomplete);
     }
 
-    /** The record of a row of which only the key is known. */
+    /**
+     * Returns the record for a row of which only the key is known. All other columns have the placeholder for an
+     * unknown value.
+     */
     public byte[] keyOnly(List<Cell> row) {
         List<Cell> cells = new ArrayList<>(Collections.nCopies(row.size(), Cell.UNCHANGED));
         IntStream.of(key).forEach(column -> cells.set(column, row.get(column)));
         return value(cells, Map.of()).json();
     }
 
-    /** Hashes the longest fields until the record fits. Returns false if it fits as it is. */
+    /** Replaces the longest fields by their hashes until the record fits. Returns false if it already fits. */
     private boolean shrink(List<Cell> row, String[] fields) {
         int[] bytes = Stream.of(fields)
                 .mapToInt(field -> field.getBytes(UTF_8).length)
@@ -177,10 +198,11 @@ public final class RowFormat {
     }
 
     /**
-     * Whether a record is a row. It may have hashes for long columns: which ones depends on the row's past.
+     * Returns whether a stored record represents this row. The record may have hashes for any long columns, because
+     * which ones are hashed depends on the row's history.
      *
-     * @param value that of the row
-     * @param appendedNulls whether the record may lack last columns that are null
+     * @param value the row, converted by {@link #value}
+     * @param appendedNulls whether the record may lack trailing columns that are null
      */
     public boolean isRecordOf(List<Cell> row, Value value, byte[] stored, boolean appendedNulls) {
         if (Arrays.equals(value.json(), stored)) {
@@ -198,13 +220,15 @@ public final class RowFormat {
         return Arrays.equals(expected, stored) || (appendedNulls && lacksOnlyNulls(stored, expected));
     }
 
-    /** Whether a value is a record with more members at its end, which are all null. */
+    /**
+     * Returns whether {@code value} consists of the stored record plus one or more appended fields that are all null.
+     */
     public static boolean lacksOnlyNulls(byte[] stored, byte[] value) {
         int shared = stored.length - 1;
         if (shared < 1 || shared >= value.length || stored[shared] != '}' || Arrays.mismatch(stored, value) != shared) {
             return false;
         }
-        // Without its comma, the rest is an object of the appended members.
+        // Parse the remainder as an object of the appended fields, by replacing its leading comma with a brace.
         byte[] rest = Arrays.copyOfRange(value, shared == 1 ? 0 : shared, value.length);
         boolean atMember = shared == 1 || rest[0] == ',';
         rest[0] = '{';
@@ -214,18 +238,24 @@ public final class RowFormat {
                 && Set.copyOf(appended.values()).equals(Set.of("null"));
     }
 
-    /** False for a record from before a column was appended. */
+    /**
+     * Returns whether a stored record has as many fields as this format. It has fewer if it predates an appended
+     * column.
+     */
     public boolean hasAllColumns(byte[] stored) {
-        return JsonText.countFields(stored) >= members.size();
+        return JsonText.countFields(stored) >= fieldNames.size();
     }
 
-    /** The row of a record from before columns were appended; null if the record is something else. */
+    /**
+     * Returns a record that predates appended columns, with nulls added for them. Returns null if the stored value is
+     * not such a record.
+     */
     public byte @Nullable [] withAppendedNulls(byte @Nullable [] stored) {
         Map<String, String> fields = new LinkedHashMap<>(JsonText.fields(stored));
-        if (stored == null || Collections.indexOfSubList(members, List.copyOf(fields.keySet())) != 0) {
+        if (stored == null || Collections.indexOfSubList(fieldNames, List.copyOf(fields.keySet())) != 0) {
             return null;
         }
-        members.forEach(member -> fields.putIfAbsent(member, "null"));
+        fieldNames.forEach(member -> fields.putIfAbsent(member, "null"));
         byte[] row = JsonText.object(fields).getBytes(UTF_8);
         return lacksOnlyNulls(stored, row) ? row : null;
     }
@@ -235,7 +265,10 @@ public final class RowFormat {
                 && JsonText.fields(stored).containsValue(UNKNOWN);
     }
 
-    /** Takes a record's unknown values from a row. The others stay, because the row may be older than the record. */
+    /**
+     * Returns a stored record with its unknown values filled in from a row. The other values are kept, because the row
+     * may be older than the record.
+     */
     public Value fill(byte[] stored, List<Cell> row) {
         Map<String, String> known = JsonText.fields(stored);
         List<Cell> cells = new ArrayList<>();

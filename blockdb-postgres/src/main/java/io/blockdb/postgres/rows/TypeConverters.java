@@ -14,7 +14,10 @@ import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** For each type, a function from PostgreSQL's text of a value to the JSON that {@code to_jsonb} gives. */
+/**
+ * Provides, for each PostgreSQL type, a function that converts a value's text format to the JSON that {@code to_jsonb}
+ * gives.
+ */
 public final class TypeConverters {
 
     private static final Pattern NUMBER = Pattern.compile("-?(?:0|[1-9]\\d*+)(?:\\.\\d++)?(?:e[+-]\\d{1,3})?");
@@ -24,7 +27,8 @@ public final class TypeConverters {
     private final Map<Long, UnaryOperator<String>> known = new HashMap<>();
 
     /**
-     * The built-in type behind each user's type that the log has named. The user's type may have been dropped since.
+     * The name of the built-in base type, or an empty string, for each user-defined type that pgoutput has described.
+     * It is the fallback if that type has been dropped since.
      */
     private final Map<Long, String> announced = new HashMap<>();
 
@@ -40,23 +44,28 @@ public final class TypeConverters {
     }
 
     /**
-     * Makes later functions use the present attributes and labels.
+     * Discards the cached converters of user-defined types, so that new ones use the current attributes and enum
+     * labels.
      *
-     * @param asText whether composite values stay text, because they may have other attributes than their type has now
+     * @param asText whether composite values stay strings, because they may have other attributes than their type has
+     *     now
      */
     public void forgetUserTypes(boolean asText) {
         known.keySet().removeIf(type -> type >= SourceDefinition.FIRST_USER_TYPE);
         compositesAsText = asText;
     }
 
-    /** Whether a function meets an enum label in a text that its type does not have. */
+    /** Returns whether converting {@code text} encounters an enum label that its type does not have. */
     boolean hasUnknownLabel(UnaryOperator<String> converter, String text) {
         sawUnknownLabel = false;
         String unused = converter.apply(text);
         return sawUnknownLabel;
     }
 
-    /** Each function returns valid JSON for any text, because the log may be older than the catalog. */
+    /**
+     * Returns the converter for the type with this OID. It returns valid JSON for any input, because a value in the WAL
+     * may predate the type's current definition.
+     */
     UnaryOperator<String> of(long type) throws SQLException {
         UnaryOperator<String> converter = known.get(type);
         if (converter == null) {
@@ -133,7 +142,7 @@ public final class TypeConverters {
                 return JsonText.quote(text);
             }
             StringBuilder json = new StringBuilder();
-            // Bounds such as [0:1]= may come first.
+            // Skip array bounds such as [0:1]=, which may precede the opening brace.
             for (int at = Math.max(0, text.indexOf('{')); at < text.length(); ) {
                 char next = text.charAt(at);
                 if (next == '{' || next == '}' || next == delimiter) {
@@ -171,7 +180,10 @@ public final class TypeConverters {
         };
     }
 
-    /** Reads an element or an attribute without its quotes, and returns where it ends. */
+    /**
+     * Appends one array element or composite attribute to {@code item}, without its quoting, and returns the index
+     * after it.
+     */
     private static int readItem(String text, int from, char delimiter, char closer, StringBuilder item) {
         boolean quoted = false;
         int at = from;

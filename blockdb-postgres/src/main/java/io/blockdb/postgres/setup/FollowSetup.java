@@ -31,13 +31,16 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Makes both databases ready, and stores a position from which the follower can go on. */
+/**
+ * Prepares PostgreSQL and BlockDB for streaming, detects gaps and restores since the last run, and stores a position
+ * from which the connector can continue.
+ */
 public record FollowSetup(Source source, LedgerWriter writer, TableAdmission admission, FollowProgress progress) {
 
     /**
-     * Afterwards the slot continues the stored position.
+     * Runs the set-up. Afterwards the replication slot exists, and can resume at the stored position.
      *
-     * @param repair whether to record a gap where there is one, and to compare all tables
+     * @param repair whether to record any gap instead of throwing, and to compare all tables
      * @param unreadable why the stream could not use the slot; null if it has not tried
      */
     public void prepare(boolean repair, @Nullable String unreadable) throws IOException, SQLException {
@@ -68,13 +71,14 @@ public record FollowSetup(Source source, LedgerWriter writer, TableAdmission adm
         if (gaps.isEmpty()) {
             writer.store(position.with(state));
         } else if (unreadable != null && isDrainedUpToDrop(position, unreadable)) {
-            // The log is the same, so the keys need no new epoch.
+            // The WAL history is unchanged and the gap is already recorded, so the keys of transaction records need no
+            // new epoch.
             writer.store(position.restartedAt(0).with(state));
         } else {
             Position start = unreadable != null
                     ? position.restartedAt(0)
-                    : lost != null ? salvage(identity, position) : position;
-            distrustTimeAfterFork(identity, position);
+                    : lost != null ? resumePosition(identity, position) : position;
+            rewindWatermarkToFork(identity, position);
             writer.recordGap(start.with(state), String.join("; ", gaps));
         }
         if (writer.position().lsn() == 0) {
@@ -83,10 +87,10 @@ public record FollowSetup(Source source, LedgerWriter writer, TableAdmission adm
     }
 
     /**
-     * A standby may have taken writes while the follower still read the former primary. So the gap begins where their
-     * logs part.
+     * After a failover, rewinds the watermark to the LSN at which the timelines fork, so that the gap begins there. The
+     * promoted standby may have accepted writes while the connector was still reading the former primary.
      */
-    private void distrustTimeAfterFork(Source.Identity identity, Position position) throws IOException, SQLException {
+    private void rewindWatermarkToFork(Source.Identity identity, Position position) throws IOException, SQLException {
         Source.Identity former = position.state().identity();
         if (identity.hasDatabaseOf(former) && identity.timeline() > former.timeline()) {
             long fork = source.endOfTimeline(identity, former);
@@ -96,7 +100,10 @@ public record FollowSetup(Source source, LedgerWriter writer, TableAdmission adm
         }
     }
 
-    /** Why the slot does not continue the position; null if it does. Unless this is a repair, it throws the reason. */
+    /**
+     * Returns why the replication slot cannot resume at the position, or null if it can. Unless {@code repair} is set,
+     * it throws the reason instead.
+     */
     private @Nullable String findLostLog(Source.Identity identity, Position position, boolean repair)
             throws IOException, SQLException {
         try {
@@ -115,7 +122,7 @@ public record FollowSetup(Source source, LedgerWriter writer, TableAdmission adm
         }
     }
 
-    /** Throws if a shard may have lost blocks since {@link #prepare}. */
+    /** Throws if a BlockDB shard may have lost blocks since {@link #prepare}, which requires {@code --repair}. */
     public static void requireRecords(LedgerWriter writer) throws IOException {
         long lastLoss = writer.lastLoss();
         if (lastLoss > writer.state().lastLoss()) {
@@ -128,7 +135,10 @@ public record FollowSetup(Source source, LedgerWriter writer, TableAdmission adm
                 "a shard of BlockDB may have lost records in the restore or recovery of " + TimeText.of(micros));
     }
 
-    /** The stored state with the ids that its tables and columns have now. */
+    /**
+     * Returns the stored state with the OIDs and column numbers that its tables have now. These can change when
+     * PostgreSQL is restored.
+     */
     private FollowState bind(Position position, Source.Identity identity, @Nullable String lost, boolean unreadable)
             throws IOException, SQLException {
         FollowState state = withoutUnusedNumbers(position.state());
@@ -139,9 +149,9 @@ public record FollowSetup(Source source, LedgerWriter writer, TableAdmission adm
     }
 
     /**
-     * Adds the tables that the options name.
+     * Returns the state with the tables that the command's options name added.
      *
-     * @param restart why all followed tables must be compared; null if they need not
+     * @param restart the cause for which all captured tables must be compared again; null if they need not be
      */
     private FollowState admit(FollowState known, Doubt.@Nullable Cause restart, Position position)
             throws IOException, SQLException {
@@ -156,15 +166,19 @@ public record FollowSetup(Source source, LedgerWriter writer, TableAdmission adm
         return state.with(new SourceCatalog(source).read(List.of()).publication());
     }
 
-    /** Whether the slot has been read up to the drop of its publication, whose gap is recorded already. */
+    /**
+     * Returns whether the slot is unreadable only because the stream has reached the drop of its publication, and that
+     * gap is already recorded.
+     */
     private boolean isDrainedUpToDrop(Position position, String unreadable) {
         return new Publication(source).dropped().problem().equals(unreadable)
                 && position.state().isInGap(unreadable);
     }
 
     /**
-     * Whether the source is on a later timeline that has all of the ledger's history, and the publication is as it was.
-     * A clone stays on its timeline, and a former primary has an earlier one.
+     * Returns whether the source is a promoted standby: it is on a later timeline that contains all of the ledger's
+     * history, and the publication is unchanged. A clone stays on its timeline, and a former primary has an earlier
+     * one.
      */
     public boolean isPromoted() throws IOException, SQLException {
         if (!writer.hasPosition()) {
@@ -181,7 +195,10 @@ public record FollowSetup(Source source, LedgerWriter writer, TableAdmission adm
                         .isEmpty();
     }
 
-    /** Throws unless the slot continues a position. The position is stored before the slot is made. */
+    /**
+     * Throws unless the replication slot can resume at a position. A position is always stored before the slot is
+     * created, so a slot without a {@code stored} position is rejected too.
+     */
     public static void requireLog(Source source, boolean stored, Source.Identity identity, Position position)
             throws IOException, SQLException {
         if (!stored && source.slot() != null) {
@@ -194,12 +211,15 @@ public record FollowSetup(Source source, LedgerWriter writer, TableAdmission adm
             new Publication(source).requireSame(position.state().publication());
         } else if (!position.state().followed().isEmpty()
                 && identity.hasDatabaseOf(position.state().identity())) {
-            // The follower has stopped between a gap and its new slot. A former primary must not get that slot.
+            // The connector stopped between recording a gap and creating the new slot. Check the timeline, so that the
+            // slot is not created on a former primary.
             source.requireHistory(identity, position.state().identity(), 0);
         }
     }
 
-    /** Switches the stored state of 0.3.0 to this release's. Any other state is returned as it is. */
+    /**
+     * Upgrades a stored state of release 0.3.0, and records that in the ledger. Any other state is returned unchanged.
+     */
     public static FollowState takeOver(Source source, LedgerWriter writer, FollowProgress progress, FollowState state)
             throws IOException, SQLException {
         if (!state.legacy()) {
@@ -211,8 +231,8 @@ public record FollowSetup(Source source, LedgerWriter writer, TableAdmission adm
     }
 
     /**
-     * Release 0.4.0 could keep the numbers of columns across a restore. A table in doubt is left alone, because its
-     * choice may be newer than its definition.
+     * Removes from the column selections the numbers that their tables have not assigned, which release 0.4.0 could
+     * keep across a restore. Tables in doubt are skipped, because their selection may be newer than their definition.
      */
     private static FollowState withoutUnusedNumbers(FollowState state) {
         Map<TableName, TableState> corrected = new TreeMap<>();
@@ -225,12 +245,13 @@ public record FollowSetup(Source source, LedgerWriter writer, TableAdmission adm
     }
 
     /**
-     * Finds the tables in another database. {@code pg_upgrade} keeps their ids. A restored dump keeps only their names.
-     * An old id may then be that of any table, even of the same one with other numbers for its columns.
+     * Finds the state's tables in another database, by name and, for renamed tables, by OID. {@code pg_upgrade} keeps
+     * OIDs, but a restored dump keeps only names. An old OID may then belong to any table, even to the same table with
+     * other column numbers.
      */
     private FollowState rebind(FollowState state) throws IOException, SQLException {
         SourceCatalog catalog = new SourceCatalog(source);
-        // A followed table comes first, because it may have the last name of a removed one.
+        // Match captured tables first, because one of them may have the last name of a removed table.
         List<TableName> sought = new ArrayList<>(state.followed());
         sought.addAll(state.select(table -> table.status() == TableState.Status.REMOVED));
         Map<String, Long> named = catalog.resolve(
@@ -257,9 +278,11 @@ public record FollowSetup(Source source, LedgerWriter writer, TableAdmission adm
     }
 
     /**
-     * A database that went back in time keeps its tables, but gives out the numbers of the lost columns again.
+     * Rebinds column selections by name after the database was restored to an earlier time. Such a restore keeps table
+     * OIDs, but reassigns the numbers of the columns that it lost.
      *
-     * @param rewound whether the log shows that. Otherwise only a table that has lost numbers does
+     * @param rewound whether the WAL history shows such a restore. Otherwise only tables whose highest column number
+     *     has decreased are rebound
      */
     private FollowState rebindColumns(FollowState state, boolean rewound) throws IOException, SQLException {
         List<TableName> chosen = state.select(table ->
@@ -283,14 +306,17 @@ public record FollowSetup(Source source, LedgerWriter writer, TableAdmission adm
     private TableState restore(TableState table, @Nullable SourceTable found) {
         TableState restored = table.restoredAs(found);
         if (found != null && restored.status() == TableState.Status.FOLLOWED) {
-            // Even under the same id, the columns may have other numbers.
+            // Compare the columns by name, because they may have other numbers even if the table has the same OID.
             TableState unbound = table.restoredAs(null);
             progress.warnOfLostColumns(unbound, found, restored.choice(), Set.of());
         }
         return restored;
     }
 
-    /** Corrects the publication of the tables that are followed already, and puts all of them in doubt. */
+    /**
+     * Corrects the publication so that it has all captured tables and the right options, and puts all these tables in
+     * doubt.
+     */
     private FollowState republish(FollowState state, Doubt.Cause cause, Position position)
             throws IOException, SQLException {
         SourceCatalog catalog = new SourceCatalog(source);
@@ -302,7 +328,7 @@ public record FollowSetup(Source source, LedgerWriter writer, TableAdmission adm
                 throw table.problem();
             }
         }
-        // The slot needs the publication even if all tables wait.
+        // The slot needs the publication even if no table can be captured at present.
         if (!state.select(table -> table.status() != TableState.Status.REMOVED).isEmpty()) {
             new Publication(source).publish(tables, List.of(), true);
         }
@@ -317,10 +343,11 @@ public record FollowSetup(Source source, LedgerWriter writer, TableAdmission adm
     }
 
     /**
-     * Where to go on after a gap. A slot at or beyond the position has changes that the ledger lacks, with their users,
-     * so it is kept. One that is behind in another history would repeat changes, and is replaced.
+     * Returns the position at which to resume after a gap. A slot at or beyond the position is kept, because it has
+     * changes that the ledger lacks, with their users. A slot that is behind the position in another WAL history would
+     * repeat changes, and is replaced.
      */
-    private Position salvage(Source.Identity identity, Position position) throws SQLException {
+    private Position resumePosition(Source.Identity identity, Position position) throws SQLException {
         Source.Slot slot = source.slot();
         if (slot == null || slot.lost() || slot.confirmed() == 0) {
             return position.restartedAt(0);
@@ -342,7 +369,8 @@ public record FollowSetup(Source source, LedgerWriter writer, TableAdmission adm
     }
 
     private void createSlot() throws IOException, SQLException {
-        // The ledger has nothing from a slot whose creation was interrupted, or which a repair has given up.
+        // Drop any existing slot. Its creation was interrupted or a repair has abandoned it, so the ledger needs
+        // nothing from it.
         source.dropSlot();
         writer.store(writer.position().advancedTo(SourceSnapshot.createSlot(source, progress)));
         progress.watchSlot(source);

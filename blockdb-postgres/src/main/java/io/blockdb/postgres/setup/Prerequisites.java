@@ -28,8 +28,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds all that a start still needs, so that an admin is asked only once. The set-up stops at its first refusal,
- * because each of its steps needs the one before. This class then looks at the later steps, and changes nothing.
+ * Collects all unmet prerequisites of a connector, so that an administrator can resolve them at once. The set-up stops
+ * at its first error, because each of its steps depends on the previous one. This class then checks the later steps,
+ * without changing anything.
  */
 public final class Prerequisites {
     private final Source source;
@@ -37,7 +38,7 @@ public final class Prerequisites {
     private final LedgerWriter writer;
     private final Selection selection;
 
-    /** In the order in which their statements must run. */
+    /** The unmet prerequisites, in the order in which their corrective statements must run. */
     private final List<FollowException> missing = new ArrayList<>();
 
     private interface Requirement {
@@ -51,12 +52,13 @@ public final class Prerequisites {
         this.selection = selection;
     }
 
-    /** Returns the refusal of a set-up together with those that would follow it. */
+    /** Returns the error that stopped the set-up, combined with the errors that its later steps would raise. */
     public FollowException addTo(FollowException refusal) throws IOException, SQLException {
         check(new SourceSettings(source)::require);
         check(source::requireReplicationRight);
         check(this::checkNewTables);
-        // Where both have found a problem, the statement from here also covers the tables that would have waited.
+        // If the set-up reported the same problem, keep only the one found here. Its statement also covers the tables
+        // that the set-up would have left waiting.
         missing.addAll(
                 0,
                 refusal.each().stream()
@@ -85,7 +87,7 @@ public final class Prerequisites {
                 missing.addAll(problem.each());
             }
             TableName name = nameInLedger(table);
-            // No statement turns a view into a table.
+            // Skip a relation whose problem no statement can correct, such as a view.
             if (name != null && (problem == null || !problem.statements().isEmpty())) {
                 added.put(name, table);
                 events.put(name, selection.named().getOrDefault(name, false));
@@ -106,7 +108,7 @@ public final class Prerequisites {
         }
     }
 
-    /** The tables that the options ask for, and that the follower does not know under any name. */
+    /** Returns the tables that the options request, and that the connector does not have under any name. */
     private List<SourceTable> findNewTables(FollowState state) throws IOException, SQLException {
         SourceCatalog catalog = new SourceCatalog(source);
         List<TableName> named = selection.named().keySet().stream()

@@ -27,41 +27,42 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the tables that a follower does not have, and decides which of them {@code --schema} may add without a person.
+ * Finds the PostgreSQL tables that a connector does not capture, and decides which of them {@code --schema} may add
+ * without an operator's decision.
  *
- * <p>PostgreSQL can publish a whole schema by itself. But that needs a superuser, and breaks the updates of each table
- * without a key. So the follower polls, and adds one table after the other.
+ * <p>PostgreSQL can publish a whole schema, but that needs a superuser, and breaks updates of every table without a
+ * key. The connector therefore polls the catalog, and adds tables to the publication individually.
  */
 public record SchemaTables(Source source) {
 
-    /** How many tables a line names. */
+    /** The maximum number of tables named in one line of a report. */
     private static final int NAMED_MAX = 20;
 
     /**
-     * A table of PostgreSQL that is neither followed nor a partition.
+     * A PostgreSQL table that is neither captured nor a partition.
      *
-     * @param removed whether {@code --remove} has ended it, or an earlier table of its name
-     * @param owned whether the follower's user may publish it
+     * @param removed whether {@code --remove} was applied to this table, or to an earlier table with its name
+     * @param owned whether the connector's PostgreSQL user owns the table, and so may publish it
      */
     public record Found(long oid, String schema, String name, boolean removed, boolean owned) {}
 
     /**
-     * The tables that are not followed.
+     * The tables that are not captured, for the status and check reports.
      *
-     * @param waiting for each one that {@code --schema} asks for, or that replaces a followed one, what it waits for.
-     *     Also the new columns of followed tables that wait
-     * @param others the names of the rest
+     * @param waiting the reason why each table that {@code --schema} covers, or that replaces a captured table, has not
+     *     been added. It also lists captured tables' new columns that await a decision
+     * @param others the names of all other uncaptured tables
      */
     public record Unfollowed(List<String> waiting, List<String> others) {
 
-        /** The first of the other names. */
+        /** Returns the first names in {@code others} as one line, with a count of the remainder. */
         public String someOthers() {
             return others.stream().limit(NAMED_MAX).collect(Collectors.joining(", "))
                     + (others.size() > NAMED_MAX ? " and " + (others.size() - NAMED_MAX) + " more" : "");
         }
     }
 
-    /** Refuses a schema that does not exist, because a mistyped one would silently follow nothing. */
+    /** Rejects a schema that does not exist, because a mistyped name would silently capture nothing. */
     void requireSchemas(Collection<String> schemas) throws SQLException {
         List<String> existing =
                 source
@@ -79,7 +80,7 @@ public record SchemaTables(Source source) {
         }
     }
 
-    /** Lists them by name, from all schemas of users. */
+    /** Returns the uncaptured tables in all user schemas, sorted by name. Partitions are left out. */
     public List<Found> find(FollowState state) throws SQLException {
         Set<Long> followed = new HashSet<>();
         state.followed().forEach(name -> followed.add(state.table(name).oid()));
@@ -104,7 +105,7 @@ public record SchemaTables(Source source) {
         return found;
     }
 
-    /** Those of some relations that are views. */
+    /** Returns those of the OIDs that belong to views or materialised views. */
     List<Long> viewsAmong(Set<Long> oids) throws SQLException {
         if (oids.isEmpty()) {
             return List.of();
@@ -118,20 +119,20 @@ public record SchemaTables(Source source) {
                 .toList();
     }
 
-    /** The followed or dropped tables that have had a name. */
+    /** Returns the captured or dropped ledger tables whose PostgreSQL table has or had this name. */
     static List<TableName> predecessors(FollowState state, String name) {
         return state.select(table ->
                 table.status() != TableState.Status.REMOVED && table.names().contains(name));
     }
 
-    /** Those that the follower's schemas ask for. */
+    /** Returns those of the uncaptured tables that are in a captured schema and were not removed. */
     public static List<Found> wanted(FollowState state, List<Found> found) {
         return found.stream()
                 .filter(table -> state.schemas().contains(table.schema()) && !table.removed())
                 .toList();
     }
 
-    /** Reads their definitions. One that was dropped a moment ago is missing. */
+    /** Reads the definitions of uncaptured tables, by OID. A table that was dropped since it was found is omitted. */
     public Map<Long, SourceTable> describe(List<Found> found) throws IOException, SQLException {
         return found.isEmpty()
                 ? Map.of()
@@ -140,7 +141,7 @@ public record SchemaTables(Source source) {
                         .tables();
     }
 
-    /** Why no table may be added with this choice unless a person names it; null if it may. */
+    /** Returns why {@code --schema} may not add a table with this column selection automatically, or null if it may. */
     static @Nullable FollowException objection(FollowState state, SourceTable table, ColumnChoice choice) {
         if (table.problem() != null) {
             return table.problem();
@@ -158,7 +159,8 @@ public record SchemaTables(Source source) {
                         ? ""
                         : ", or with --table to record all");
         List<String> secrets = new ArrayList<>(table.suspiciousColumns(choice));
-        // A person has listed these, or has accepted them in an earlier table of this name.
+        // Ignore the columns that an operator has listed in --columns, or has accepted in an earlier table with this
+        // name.
         secrets.removeAll(choice.listed().names());
         for (TableName earlier :
                 state.select(former -> former.wasPublished() && former.names().contains(name))) {
@@ -180,7 +182,8 @@ public record SchemaTables(Source source) {
     }
 
     /**
-     * Why not even a named table may be added: a choice from an earlier database may be meant for it. Null if it may.
+     * Returns why a table may not be added even though it is named explicitly, or null if it may. It may be a renamed
+     * table for which an earlier BlockDB database has left a column selection.
      */
     @Nullable
     FollowException objectionToNamed(FollowState state, SourceTable table, ColumnChoice choice) throws SQLException {
@@ -198,8 +201,8 @@ public record SchemaTables(Source source) {
     }
 
     /**
-     * The columns that a choice leaves out. Those of the key are not among them, because they are hashed under any
-     * name.
+     * Returns the names of the columns that a selection excludes. Key columns are omitted, because they are hashed
+     * whatever their name.
      */
     private static List<String> hidden(ColumnChoice choice, SourceDefinition definition) {
         return definition.numberedColumns().stream()
@@ -209,10 +212,10 @@ public record SchemaTables(Source source) {
     }
 
     /**
-     * Whether a table has most columns of another, and a hidden one among them. A backup, a detached partition and a
-     * table that is about to replace the other look like that. One shared name alone would hold up too many tables. The
-     * hidden column may have been renamed in either table, so a former name counts too, and so does the same order of
-     * types.
+     * Returns whether a definition looks like a copy of a table with excluded columns: it has most of that table's
+     * columns, including an excluded one. Backups, detached partitions and replacement tables look like that, whereas
+     * one shared name alone would hold up too many tables. The excluded column may have been renamed in either table,
+     * so a former name also counts, and so does an identical sequence of column types.
      */
     private static boolean isCopyOf(TableState other, SourceDefinition definition) {
         ColumnChoice choice = other.choice();
@@ -239,7 +242,7 @@ public record SchemaTables(Source source) {
         return definition.numberedColumns().stream().map(SourceColumn::name).collect(Collectors.toSet());
     }
 
-    /** For a report. It changes nothing. */
+    /** Lists the uncaptured tables, and why each waiting one has not been added. It changes nothing. */
     public Unfollowed survey(FollowState state) throws IOException, SQLException {
         List<Found> found = find(state);
         List<Found> wanted = Stream.concat(

@@ -7,11 +7,11 @@ import java.sql.SQLException;
 import java.util.List;
 
 /**
- * The source with exactly the commits before one LSN, for a check. It holds no lock on any table: each chunk imports
- * it.
+ * An exported PostgreSQL snapshot with exactly the commits before one LSN, for the consistency check. It holds no table
+ * locks: each chunk query imports it in a transaction of its own.
  *
- * <p>Only a new slot ties a snapshot to an LSN. Its creation waits for the open writers of all databases, so the
- * follower needs no snapshot, and creates a slot only once.
+ * <p>Only the creation of a replication slot ties a snapshot to an LSN, and it waits for the open write transactions of
+ * all databases. The connector therefore works without such a snapshot, and creates its slot only once.
  */
 public final class SourceSnapshot implements AutoCloseable {
 
@@ -32,7 +32,7 @@ public final class SourceSnapshot implements AutoCloseable {
             lsn = Source.lsn(slot.get(1));
             sql.execute("BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SET TRANSACTION SNAPSHOT "
                     + SqlSession.literal(slot.get(2)));
-            // Exported again, it outlives the slot.
+            // Export the snapshot again from this session, so that it outlives the temporary slot.
             name = sql.value("SELECT pg_export_snapshot()");
             replication.execute("DROP_REPLICATION_SLOT " + slot.get(0));
         } catch (SQLException | RuntimeException e) {
@@ -41,7 +41,7 @@ public final class SourceSnapshot implements AutoCloseable {
         }
     }
 
-    /** Creates the follower's own slot, and returns where it begins. */
+    /** Creates the connector's permanent replication slot, and returns the LSN at which it starts. */
     static long createSlot(Source source, FollowProgress progress) throws SQLException {
         announceWait(source, "the new slot", progress);
         try (SqlSession replication = source.connectForReplication()) {
@@ -68,7 +68,7 @@ public final class SourceSnapshot implements AutoCloseable {
         return lsn;
     }
 
-    /** For {@code SET TRANSACTION SNAPSHOT}. */
+    /** Returns the exported snapshot's identifier, for {@code SET TRANSACTION SNAPSHOT}. */
     public String name() {
         return name;
     }

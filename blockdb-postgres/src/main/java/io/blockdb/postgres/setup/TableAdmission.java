@@ -46,15 +46,18 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adds tables to a follower: those that the command names, those of its schemas, and those that take over the name of a
- * followed one. It checks a table before it publishes it, because PostgreSQL refuses the updates of a published table
- * without a key.
+ * Adds tables to a connector: those that the command names, new tables in its schemas, and <i>successors</i>, which
+ * take over the name of a captured table. Each table is validated before it is published, because PostgreSQL rejects
+ * updates of a published table without a key.
  *
- * <p>An admitted table is in doubt, and its comparison is the initial load. The stream need not stop for that.
+ * <p>An added table starts in doubt, and its table comparison is the initial load. Replication continues meanwhile.
  */
 public final class TableAdmission {
 
-    /** Publishing waits behind a migration or a vacuum of the table, and the stream would wait too. */
+    /**
+     * The {@code lock_timeout} for adding a table to the publication. That waits behind a migration or vacuum of the
+     * table, and would stall the stream.
+     */
     private static final int LOCK_MILLIS = 100;
 
     private final Source source;
@@ -66,15 +69,20 @@ public final class TableAdmission {
     private final FollowProgress progress;
 
     /**
-     * The new tables whose predecessors have erased records. Finding one reads a whole table, so it is repeated rarely.
+     * The OIDs of new tables that cannot be added because their predecessors have erased records. Checking that scans a
+     * whole ledger table, so it is repeated only every few minutes.
      */
-    private final Set<Long> barred = new HashSet<>();
+    private final Set<Long> blockedByErasures = new HashSet<>();
 
-    private final Interval barPeriod = new Interval(Duration.ofMinutes(5));
+    private final Interval erasureRecheckPeriod = new Interval(Duration.ofMinutes(5));
 
     private boolean recommended;
 
-    /** @param cause {@code COPY}, or {@code GAP} if it continues the records of a dropped table */
+    /**
+     * A table that is about to be added.
+     *
+     * @param cause why it starts in doubt: {@code COPY}, or {@code GAP} if it continues the records of a dropped table
+     */
     private record Candidate(SourceTable table, boolean events, ColumnChoice choice, Doubt.Cause cause) {}
 
     public TableAdmission(
@@ -88,14 +96,16 @@ public final class TableAdmission {
         this.progress = progress;
     }
 
-    /** The choices of columns that an earlier database has left for a new follower. */
+    /**
+     * Returns the column selections that were imported from an earlier BlockDB database, for a connector's first start.
+     */
     Map<TableName, TableState> inheritedChoices() throws IOException {
         return FollowedTables.choices(server.now(), source.name().position());
     }
 
     /**
-     * Applies the command's options, and returns the state for the caller to store. A table may be named by any name
-     * that it has had, so the options of a service stay valid through renames and drops.
+     * Applies the command's table and column options, and returns the new state for the caller to store. A table may be
+     * given by any name that it has had, so a service's options stay valid through renames and drops.
      */
     FollowState admitNamed(FollowState stored) throws IOException, SQLException {
         Set<String> newSchemas = new TreeSet<>(selection.schemas());
@@ -145,10 +155,11 @@ public final class TableAdmission {
                         && (wasRemoved(state, table.oid()) || state.hasUnbound(table.name()))
                         && newSchemas.isEmpty()
                         && choice.hidesSameAs(inheritedByName(state, table))) {
-                    continue; // The old options of a service do not undo a removal.
+                    continue; // Column options left in a service's command do not undo a removal.
                 }
                 requireCertain(state, table, choice);
-                // The table cannot wait like others of its schema, because only its state would remember the choice.
+                // Fail instead of letting the table wait like others in its schema: without a stored table state, its
+                // column selection would be lost.
                 FollowException objection = named.containsKey(given)
                         ? schemas.objectionToNamed(state, table, choice)
                         : SchemaTables.objection(state, table, choice);
@@ -181,11 +192,12 @@ public final class TableAdmission {
     }
 
     /**
-     * Applies the command's choice of columns to a table that the follower knows. Returns null if that changes nothing.
+     * Applies the command's column options to a table that the connector already has. Returns its new state, or null if
+     * nothing changes.
      *
-     * @param given its name in the command
-     * @param known its name in the ledger
-     * @param table the table of PostgreSQL that has the given name now; null if there is none
+     * @param given the table's name in the command
+     * @param known the table's name in the ledger
+     * @param table the PostgreSQL table that has the given name now; null if there is none
      */
     private @Nullable TableState withChosenColumns(
             TableName given, TableName known, TableState old, @Nullable SourceTable table) {
@@ -206,13 +218,14 @@ public final class TableAdmission {
     }
 
     /**
-     * Adds the present tables of schemas that were not followed before, also those that were once removed. The first
-     * poll reports the ones that must wait.
+     * Adds the existing tables of newly captured schemas to the candidates, including tables that were once removed.
+     * Tables that must wait are skipped, and the first catalog poll reports them.
      */
     private void addTablesOf(Set<String> added, FollowState state, Map<TableName, Candidate> candidates)
             throws IOException, SQLException {
         Set<Long> named = new HashSet<>();
-        // A table must also wait if it looks like one for which this command chooses columns.
+        // Include this command's own candidates, so that a table also waits if it looks like a copy of one whose
+        // columns are being excluded now.
         Map<TableName, TableState> planned = new TreeMap<>();
         candidates.forEach((name, each) -> {
             named.add(each.table().oid());
@@ -239,7 +252,10 @@ public final class TableAdmission {
         candidates.putIfAbsent(name, new Candidate(table, former != null && former.events(), choice, Doubt.Cause.COPY));
     }
 
-    /** The removed table that this one is, or whose name it has. */
+    /**
+     * Returns the stored state from which a table that is being added inherits its column selection: that of a former
+     * table with the same OID, or else with the same name.
+     */
     private static Optional<TableState> findFormer(FollowState state, SourceTable table) {
         return Stream.concat(
                         state.select(former -> former.oid() == table.oid()).stream(),
@@ -252,7 +268,7 @@ public final class TableAdmission {
         return findFormer(state, table).map(former -> former.choiceFor(table)).orElse(ColumnChoice.ALL);
     }
 
-    /** Refuses a choice that is in doubt, if the table has only inherited it. */
+    /** Throws if a table's column selection is only inherited from a former table, and is ambiguous for its columns. */
     private static void requireCertain(FollowState state, SourceTable table, ColumnChoice choice) {
         FollowException objection = findFormer(state, table)
                 .filter(former -> former.choice().hidesSameAs(choice))
@@ -269,7 +285,10 @@ public final class TableAdmission {
         return !SchemaTables.predecessors(state, name).isEmpty();
     }
 
-    /** The followed or dropped table that a name means: the one that has it now, or else one that had it. */
+    /**
+     * Resolves a name in the command to a captured or dropped ledger table: the one whose PostgreSQL table has that
+     * name now, or else one that had it. Returns null if there is none.
+     */
     private static @Nullable TableName findKnown(FollowState state, TableName given, @Nullable SourceTable holder) {
         return Stream.concat(
                         state.followed().stream()
@@ -290,8 +309,8 @@ public final class TableAdmission {
     }
 
     /**
-     * The columns of a known table, and the further ones of the table that has taken its name and will inherit its
-     * choice.
+     * Returns the columns that options may name: those of a known table, plus the additional columns of the table that
+     * has taken its name and will inherit its selection.
      */
     private static List<SourceColumn> columnsWithSuccessor(SourceDefinition definition, @Nullable SourceTable holder) {
         List<SourceColumn> columns = new ArrayList<>(definition.numberedColumns());
@@ -316,7 +335,10 @@ public final class TableAdmission {
                 : stored;
     }
 
-    /** The name itself, unless another table has its records there. Then {@code NAME_2}, and so on. */
+    /**
+     * Returns the ledger name for a new table: the wanted name, or {@code NAME_2}, {@code NAME_3} and so on if another
+     * table's records are stored under it.
+     */
     private static TableName freeName(FollowState state, TableName wanted) {
         TableState holder = state.tables().get(wanted);
         return holder == null || holder.status() == TableState.Status.REMOVED
@@ -352,22 +374,22 @@ public final class TableAdmission {
     }
 
     /**
-     * Admits each table that has taken over a name of a followed one, and each new table of the schemas. One that
-     * cannot be followed yet stops nothing, and is tried again. Returns whether the state has changed.
+     * Adds each table that has taken over a name of a captured table, and each new table in the captured schemas. A
+     * table that cannot be added yet blocks nothing, and is retried later. Returns whether any table was added.
      *
-     * @param watcher has just read all definitions, so the stored names are the present ones
+     * @param watcher a watcher that has just read all definitions, so that the stored names are current
      */
     public boolean admitNew(MigrationWatcher watcher) throws IOException, SQLException {
         FollowState start = writer.state();
         Set<String> vacated = new TreeSet<>();
         start.select(table -> table.status() != TableState.Status.REMOVED)
                 .forEach(name -> vacated.addAll(start.table(name).names()));
-        // A dropped table keeps its name until the log has no more of its changes.
+        // A dropped table keeps its name until the stream has delivered its last change.
         start.followed().forEach(name -> vacated.remove(start.table(name).sourceName()));
         Set<Long> successors = new TreeSet<>(
                 vacated.isEmpty() ? List.of() : catalog.resolve(vacated).values());
         successors.removeIf(oid -> watcher.nameOf(oid) != null || wasRemoved(start, oid));
-        // A view under the former name is the usual way to rename a table while the application runs.
+        // Ignore views: a view under the former name is the usual way to rename a table while the application runs.
         successors.removeAll(schemas.viewsAmong(successors));
         Set<Long> oids = new TreeSet<>(successors);
         if (!start.schemas().isEmpty()) {
@@ -375,16 +397,16 @@ public final class TableAdmission {
                     .filter(table -> !isSuccessor(start, table.name()))
                     .forEach(table -> oids.add(table.oid()));
         }
-        if (barPeriod.isDue()) {
-            barred.clear();
+        if (erasureRecheckPeriod.isDue()) {
+            blockedByErasures.clear();
         }
         int waiting = oids.size();
-        oids.removeAll(barred);
+        oids.removeAll(blockedByErasures);
         int admitted = 0;
         for (SourceTable table : oids.isEmpty()
                 ? List.<SourceTable>of()
                 : catalog.read(oids).tables().values()) {
-            if (attempt(table, successors.contains(table.oid()))) {
+            if (tryAdmit(table, successors.contains(table.oid()))) {
                 admitted++;
             } else {
                 writer.storeWaiting(table.name());
@@ -394,7 +416,7 @@ public final class TableAdmission {
         return admitted > 0;
     }
 
-    private boolean attempt(SourceTable table, boolean successor) throws IOException, SQLException {
+    private boolean tryAdmit(SourceTable table, boolean successor) throws IOException, SQLException {
         boolean admitted = false;
         source.sql().execute("SET lock_timeout = " + LOCK_MILLIS);
         try {
@@ -402,7 +424,7 @@ public final class TableAdmission {
         } catch (FollowException e) {
             progress.warnOnce("the table " + table.name() + " is not captured yet: " + e.withStatements());
         } catch (SQLException e) {
-            // It is locked, or was dropped or renamed a moment ago.
+            // Retry later if the table is locked, or was dropped or renamed a moment ago.
             if (!String.valueOf(e.getSQLState()).matches(SqlSession.LOCK_NOT_AVAILABLE + "|42P01")) {
                 throw e;
             }
@@ -436,7 +458,7 @@ public final class TableAdmission {
                         .thenComparing(name -> state.table(name).names().indexOf(table.name())))
                 .orElse(null);
         if (predecessor == null) {
-            return false; // It was renamed again a moment ago.
+            return false; // The table was renamed again since its name was looked up.
         } else if (table.problem() != null) {
             throw table.problem();
         }
@@ -453,10 +475,11 @@ public final class TableAdmission {
             throw objection;
         }
         boolean continues = former.status() == TableState.Status.DROPPED;
-        // Such a table is usually a copy. Its comparison could not see the erased records of the other ledger table.
+        // A table that takes a renamed table's name is usually a copy of it. Its initial load goes to another ledger
+        // table, and would bring erased rows back.
         RowKey erased = continues ? null : writer.findErased(predecessor);
         if (erased != null) {
-            barred.add(table.oid());
+            blockedByErasures.add(table.oid());
             throw TableRepair.wouldComeBack(erased, former.events(), "in the new table " + table.name());
         }
         TableName name = continues ? predecessor : numbered(state, table.name());
@@ -477,7 +500,12 @@ public final class TableAdmission {
         return true;
     }
 
-    /** @param events for each table of the ledger that must be ready, whether it is an outbox */
+    /**
+     * Creates the candidates' ledger tables, adds the candidates to the publication, and returns the state with them
+     * for the caller to store.
+     *
+     * @param events the ledger tables that must exist, each mapped to whether it is an outbox
+     */
     private FollowState admit(FollowState state, Map<TableName, Candidate> candidates, Map<TableName, Boolean> events)
             throws IOException, SQLException {
         for (Map.Entry<TableName, Candidate> candidate : candidates.entrySet()) {
@@ -490,7 +518,8 @@ public final class TableAdmission {
         }
         new LedgerTables(server, source.name())
                 .prepare(events, own, provedAmong(selection, state, events.keySet(), candidates.keySet()));
-        // A schema may have no table yet, but the slot must not be older than the publication.
+        // Without candidates, continue only for a schema that has no table yet: the publication must be created before
+        // the slot.
         if (candidates.isEmpty()
                 && (state.schemas().isEmpty() || !state.followed().isEmpty())) {
             return state;
@@ -504,9 +533,11 @@ public final class TableAdmission {
                 catalog.read(tables.stream().map(SourceTable::oid).toList()).tables();
         Map<TableName, TableState> admitted = new TreeMap<>();
         candidates.forEach((name, candidate) -> {
-            // The definition stays the one for which the columns were chosen. The next reading finds any difference.
+            // Store the definition for which the columns were selected, not the one just read. The next catalog read
+            // detects any difference.
             SourceTable table = candidate.table();
-            // The log has no earlier rows of a table that is published only now.
+            // If the table was only just published, the stream has none of its earlier rows, so its current columns are
+            // a valid baseline.
             TableState first = TableState.admitted(
                     table,
                     candidate.events(),
@@ -529,7 +560,10 @@ public final class TableAdmission {
         return state.with(admitted);
     }
 
-    /** The stored option concerns only new tables, so that an admin can end the proofs of one. */
+    /**
+     * Returns the tables that must be proved tables: all if the command has {@code --proved}, but only the added ones
+     * if that option is merely stored. An administrator can therefore turn off proofs for a table.
+     */
     static Set<TableName> provedAmong(
             Selection selection, FollowState state, Set<TableName> all, Set<TableName> added) {
         if (selection.options().contains(FollowOption.PROVED)) {
@@ -538,14 +572,17 @@ public final class TableAdmission {
         return state.has(FollowOption.PROVED) ? added : Set.of();
     }
 
-    /** The follower copies a table again if it was removed or became a partition. Its keys may have changed. */
+    /**
+     * Throws if the table's rows were captured into another ledger table that has erased records, as happens when a
+     * table was removed or became a partition. The initial load would copy these rows again, perhaps under other keys.
+     */
     private void requireNothingErasedUnderOtherNames(FollowState state, TableName name, SourceTable table)
             throws IOException {
         for (TableName other : state.select(
                 former -> former.isUnbound(table.name()) || !Collections.disjoint(former.oids(), table.members()))) {
             RowKey erased = other.equals(name) ? null : writer.findErased(other);
             if (erased != null) {
-                barred.add(table.oid());
+                blockedByErasures.add(table.oid());
                 throw TableRepair.wouldComeBack(erased, state.table(other).events(), "under the new name " + name);
             }
         }
@@ -567,8 +604,9 @@ public final class TableAdmission {
     }
 
     /**
-     * An outbox gets no marks. FULL takes the place of an index that serves as the key. From PostgreSQL 18 on, it also
-     * breaks the updates of a table with a virtual column.
+     * Recommends {@code REPLICA IDENTITY FULL} once, to avoid attribution marks. It skips outboxes, which get no marks,
+     * and tables keyed by a replica identity index, which that setting would replace. From PostgreSQL 18 on, it also
+     * skips tables with a virtual column, whose updates it would break.
      */
     private void recommendFullIdentity(Collection<Candidate> candidates) {
         List<SourceTable> tables = candidates.stream()

@@ -12,31 +12,33 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Keeps the author trigger on all followed tables. A trigger that it cannot install stops no recording, because a
- * change without its author is better than none.
+ * Keeps the author trigger installed on all captured tables. A trigger that cannot be installed does not stop the
+ * recording, because a change without its author is better than no change.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class TriggerMaintenance {
 
-    private final boolean asked;
+    private final boolean authorsRequested;
     private final FollowProgress progress;
     private List<FollowException> problems = List.of();
 
     /**
-     * Whether all triggers have been in order once. Whoever disables one after that has a reason, such as a bulk load.
+     * Whether all triggers have been in order at least once. A trigger that is disabled after that is not re-enabled,
+     * because that was deliberate, for example for a bulk load.
      */
     private boolean completed;
 
     public TriggerMaintenance(Selection selection, FollowProgress progress) {
-        asked = selection.options().contains(FollowOption.AUTHORS);
+        authorsRequested = selection.options().contains(FollowOption.AUTHORS);
         this.progress = progress;
     }
 
-    /** Installs what is missing, and warns of the rest. */
+    /** Installs the missing triggers, and warns about the problems that it cannot correct. */
     public void run(Source source, FollowState state) throws SQLException {
         List<String> tables = new ArrayList<>();
-        problems = new AuthorTrigger(source).install(state.oidsWithTrigger(), asked && !completed, tables::add);
+        problems =
+                new AuthorTrigger(source).install(state.oidsWithTrigger(), authorsRequested && !completed, tables::add);
         completed |= problems.isEmpty();
         tables.stream()
                 .sorted()
@@ -44,8 +46,11 @@ public final class TriggerMaintenance {
         problems.forEach(problem -> progress.warn(problem.withStatements()));
     }
 
-    /** What the command has asked for, and the last run could not do. */
+    /**
+     * Returns the trigger problems that the last run left unresolved, or none if the command does not have
+     * {@code --authors}.
+     */
     public List<FollowException> refusals() {
-        return asked ? problems : List.of();
+        return authorsRequested ? problems : List.of();
     }
 }

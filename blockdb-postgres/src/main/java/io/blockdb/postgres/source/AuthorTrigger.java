@@ -16,27 +16,32 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The statement trigger that sends its table, the login and the setting {@code blockdb.user} to the log. The trigger
- * and the schema of its function have the name of the follower's slot.
+ * Installs, checks and removes the author trigger: a statement trigger that emits a logical decoding message with its
+ * table, the login and the setting {@code blockdb.user}. The trigger and the schema of its function are named like the
+ * connector's replication slot.
  *
- * <p>A statement fires only the triggers of the table that it names. So each partition and each parent of a followed
- * table gets one.
+ * <p>A statement fires only the triggers of the table that it names, so each partition and each parent of a captured
+ * table gets the trigger too.
  */
 public record AuthorTrigger(Source source) {
 
-    /** Followers of 0.4.0 read only the prefix {@code blockdb}. */
+    /**
+     * The prefix of the trigger's logical decoding messages. Connectors of release 0.4.0 read only the prefix
+     * {@code blockdb}, and ignore these.
+     */
     public static final String PREFIX = "blockdb.author";
 
     /**
-     * It runs with its owner's rights, so every name has its schema, and there is no operator. It asks for its right,
-     * because an EXCEPTION block would take a subtransaction for each statement. 3577 is the fixed id of
-     * pg_logical_emit_message, whose signature differs between versions.
+     * The PL/pgSQL body of the trigger function. It is {@code SECURITY DEFINER}, so every name is schema-qualified, and
+     * it uses no operator. It tests its privilege first, because an {@code EXCEPTION} block would cost a subtransaction
+     * for each statement. 3577 is the fixed OID of {@code pg_logical_emit_message}, whose signature differs between
+     * versions.
      *
-     * <p>PostgreSQL prepares each expression again for each table and transaction. So the message is no JSON, and the
-     * result is NEW, which is null here and needs no expression.
+     * <p>PostgreSQL prepares each expression again for each table and transaction. To keep that cheap, the message is
+     * not JSON, and the function returns {@code NEW}, which is null here and needs no expression.
      *
-     * <p>The log has a partition's rows under its root. The message names that root, because the partition may be gone
-     * when it is read.
+     * <p>pgoutput publishes a partition's rows under its root. The message includes that root, because the partition
+     * may be gone by the time the message is read.
      */
     private static final String BODY = "DECLARE sent pg_catalog.pg_lsn; BEGIN"
             + " IF pg_catalog.has_function_privilege(3577::pg_catalog.oid, 'EXECUTE') THEN"
@@ -45,10 +50,16 @@ public record AuthorTrigger(Source source) {
             + " SESSION_USER, pg_catalog.current_setting('blockdb.user', true)));"
             + " END IF; RETURN NEW; END";
 
-    /** The application's statements queue behind one that waits for a table. */
+    /**
+     * The {@code lock_timeout} for installing or dropping a trigger. It is short, because the application's statements
+     * queue behind a waiting lock request.
+     */
     private static final int LOCK_MILLIS = 100;
 
-    /** After so many failures, the other tables wait for the next call, so that the follower goes on recording. */
+    /**
+     * The number of failed statements after which a call gives up. The remaining tables wait for the next call, so that
+     * the connector can continue recording.
+     */
     private static final int FAILURES_MAX = 10;
 
     private static final String FUNCTION = """
@@ -65,7 +76,10 @@ public record AuthorTrigger(Source source) {
                 family AS (TABLE below UNION TABLE above)
             """;
 
-    /** The type 62 is a statement trigger before all four kinds of change. */
+    /**
+     * Selects the tables whose author trigger is missing, or is not {@code ENABLE ALWAYS}. The {@code tgtype} 62
+     * denotes a statement trigger before insert, update, delete and truncate.
+     */
     private static final String TRIGGERS = FAMILY + """
             SELECT c.oid::regclass, tgenabled, pg_has_role(relowner, 'USAGE'),
                 EXISTS (SELECT FROM pg_roles r WHERE r.oid = ?::oid AND NOT pg_has_role(r.oid, relowner, 'MEMBER'))
@@ -73,14 +87,21 @@ public record AuthorTrigger(Source source) {
                 AND tgfoid = ?::oid AND tgtype = 62 AND tgqual IS NULL AND tgattr::text = ''
             WHERE relkind IN ('r', 'p') AND tgenabled IS DISTINCT FROM 'A' ORDER BY relnamespace, relname""";
 
-    /** Who may correct a fault. */
+    /**
+     * Who may correct a fault of the trigger: the connector at any time, the connector only when started with
+     * {@code --authors}, or an administrator.
+     */
     private enum Cure {
         FOLLOWER,
         FOLLOWER_IF_ASKED,
         ADMIN
     }
 
-    /** @param table null for a fault of the function */
+    /**
+     * A defect of the trigger's installation, with the statements that correct it.
+     *
+     * @param table the affected table, or null for a fault of the trigger function
+     */
     private record Fault(@Nullable String table, String problem, Cure cure, List<String> statements) {
 
         FollowException refusal(String failure) {
@@ -91,7 +112,12 @@ public record AuthorTrigger(Source source) {
         }
     }
 
-    /** @param function what must be corrected before the tables; null if nothing */
+    /**
+     * All defects of the trigger's installation.
+     *
+     * @param function the fault of the trigger function, which must be corrected before the others; null if there is
+     *     none
+     */
     private record Faults(@Nullable Fault function, List<Fault> others) {
 
         Stream<Fault> all() {
@@ -108,7 +134,8 @@ public record AuthorTrigger(Source source) {
     }
 
     /**
-     * The ids of the tables whose statements can change the rows of this one: itself, its partitions and its parents.
+     * Returns the OIDs of the tables whose statements can change this table's rows: the table itself, its partitions
+     * and its parents.
      */
     public Set<Long> familyOf(long oid) throws SQLException {
         return source.sql().run(FAMILY + "TABLE family", array(List.of(oid))).stream()
@@ -116,7 +143,10 @@ public record AuthorTrigger(Source source) {
                 .collect(Collectors.toSet());
     }
 
-    /** Why changes of the tables with these ids may lack their author. The statements must run in this order. */
+    /**
+     * Returns the reasons why changes of the tables with these OIDs may lack their author, in the order in which the
+     * corrective statements must run.
+     */
     public List<FollowException> problems(Collection<Long> oids) throws SQLException {
         return problems(find(oids), Map.of());
     }
@@ -127,7 +157,7 @@ public record AuthorTrigger(Source source) {
                 .toList();
     }
 
-    /** Throws the {@link #problems}, unless this user can correct them all. */
+    /** Throws all {@link #problems} of these tables, unless the connector's user has the privileges to correct them. */
     public void requireRightToInstall(Collection<Long> oids) throws SQLException {
         Faults faults = find(oids);
         boolean lacksSchema = faults.function() != null
@@ -142,10 +172,11 @@ public record AuthorTrigger(Source source) {
     }
 
     /**
-     * Installs what is missing, one table in each transaction. Returns the {@link #problems} that remain.
+     * Installs the missing function and triggers, with one transaction for each table. Returns the {@link #problems}
+     * that remain.
      *
-     * @param enable whether to enable the triggers that somebody has disabled
-     * @param corrected takes each table whose trigger it has installed or enabled
+     * @param enable whether to re-enable triggers that somebody has disabled
+     * @param corrected receives each table whose trigger was installed or enabled
      */
     public List<FollowException> install(Collection<Long> oids, boolean enable, Consumer<String> corrected)
             throws SQLException {
@@ -156,7 +187,8 @@ public record AuthorTrigger(Source source) {
         if (due.isEmpty() || (faults.function() != null && !due.contains(faults.function()))) {
             return problems(faults, Map.of());
         }
-        // Tables that stay locked must not always come first.
+        // Shuffle the tables, so that ones that stay locked do not use up the allowed failures every time. A fault of
+        // the function stays first.
         Collections.shuffle(due.subList(1, due.size()));
         Map<Fault, String> failures = new HashMap<>();
         for (Fault fault : due) {
@@ -199,7 +231,8 @@ public record AuthorTrigger(Source source) {
                     Cure.ADMIN,
                     List.of(grant)));
         }
-        // Whoever owns the function can rewrite it, and so run any code as the users of its tables.
+        // Do not attach another user's function to a table: its owner could rewrite it, and so run any code as the
+        // table's users.
         if (foreign) {
             List<String> statements = new ArrayList<>(List.of("ALTER SCHEMA " + name() + " OWNER TO CURRENT_USER;"));
             if (!id.equals("0")) {
@@ -235,7 +268,12 @@ public record AuthorTrigger(Source source) {
                 .toList();
     }
 
-    /** @param enabled the catalog's letter; empty if the trigger is missing or has another definition */
+    /**
+     * Returns the fault of a table whose trigger is missing or not always enabled.
+     *
+     * @param enabled the trigger's {@code pg_trigger.tgenabled}; empty if the trigger is missing or has another
+     *     definition
+     */
     private Fault ofTable(String table, String enabled, boolean owned) {
         String subject = "the author trigger of " + table;
         String create = "CREATE OR REPLACE TRIGGER " + name() + " BEFORE INSERT OR UPDATE OR DELETE OR TRUNCATE ON "
@@ -254,10 +292,10 @@ public record AuthorTrigger(Source source) {
     }
 
     /**
-     * Drops the triggers that the tables with these ids do not need. Without any id, it also drops the function and its
-     * schema.
+     * Drops the author triggers that the tables with these OIDs do not need. If there are no OIDs, it also drops the
+     * trigger function and its schema.
      *
-     * @throws FollowException with the statements that have not run
+     * @throws FollowException with the statements that could not be run
      */
     public void removeExcept(Collection<Long> oids) throws SQLException {
         List<List<String>> found = source.sql().run(FUNCTION, BODY, name());
@@ -269,7 +307,7 @@ public record AuthorTrigger(Source source) {
                 SELECT format('DROP TRIGGER %I ON %s;', tgname, tgrelid::regclass) FROM pg_trigger
                 WHERE tgfoid = ?::oid AND tgrelid NOT IN (TABLE family) ORDER BY 1""", array(oids), found.get(0).get(0)).forEach(row -> statements.add(row.get(0)));
         if (oids.isEmpty()) {
-            // A schema that holds anything else stays.
+            // Keep the schema if it contains anything besides the function.
             boolean shared = !source.sql().value("""
                     SELECT 1 FROM pg_depend WHERE refclassid = 'pg_namespace'::regclass AND refobjid = ?::text::regnamespace
                         AND deptype = 'n' OFFSET 1""", name()).isEmpty();
@@ -288,7 +326,7 @@ public record AuthorTrigger(Source source) {
         }
     }
 
-    /** Runs statements in one transaction. Returns why PostgreSQL has refused them, or null. */
+    /** Runs statements in one transaction with a short lock timeout. Returns why they failed, or null on success. */
     private @Nullable String attempt(List<String> statements) throws SQLException {
         try {
             source.sql()

@@ -4,7 +4,10 @@ import io.blockdb.base.TableName;
 import io.blockdb.text.UsageException;
 import java.util.Locale;
 
-/** The name of a follower, from which its slot, its publication and its own tables get theirs. */
+/**
+ * The name of a connector, from which the names of its replication slot, publication, position table and transaction
+ * table are derived.
+ */
 public record ConnectorName(String text) {
 
     public static final String POSITION_SUFFIX = "_position";
@@ -21,7 +24,7 @@ public record ConnectorName(String text) {
         return new ConnectorName(database.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9]", "_"));
     }
 
-    /** The name of both the slot and the publication. It needs no quotes. */
+    /** Returns the name of both the replication slot and the publication. It needs no quoting in SQL. */
     public String inSource() {
         return "blockdb_" + text;
     }

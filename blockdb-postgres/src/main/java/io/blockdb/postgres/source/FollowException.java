@@ -3,7 +3,10 @@ package io.blockdb.postgres.source;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** The follower cannot go on until a person acts. */
+/**
+ * Thrown when the connector cannot continue until an operator intervenes. It states the problem and the remedy, often
+ * with statements to run.
+ */
 public final class FollowException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;
@@ -14,8 +17,8 @@ public final class FollowException extends RuntimeException {
     private final String[] statements;
     private final FollowException[] parts;
 
-    private FollowException(boolean refusal, boolean logLost, String problem, String cure, String... statements) {
-        super(problem + ". " + cure);
+    private FollowException(boolean refusal, boolean logLost, String problem, String remedy, String... statements) {
+        super(problem + ". " + remedy);
         this.refusal = refusal;
         this.logLost = logLost;
         this.problem = problem;
@@ -33,23 +36,29 @@ public final class FollowException extends RuntimeException {
         this.parts = parts.toArray(FollowException[]::new);
     }
 
-    /** Something cannot be followed as it is set up. */
-    public static FollowException refusal(String problem, String cure, String... statements) {
-        return new FollowException(true, false, problem, cure, statements);
+    /**
+     * Returns an exception for a configuration problem: the settings, privileges or definition of something prevent
+     * capturing it.
+     */
+    public static FollowException refusal(String problem, String remedy, String... statements) {
+        return new FollowException(true, false, problem, remedy, statements);
     }
 
-    /** Reports several at once. The result has the message of the first. */
+    /** Combines several failures into one exception, which has the message of the first. */
     public static FollowException all(List<FollowException> failures) {
         return new FollowException(
                 failures.stream().flatMap(failure -> failure.each().stream()).toList());
     }
 
-    /** The failures that it reports, each with one message. */
+    /** Returns the individual failures that this exception combines, or just itself. */
     public List<FollowException> each() {
         return parts.length == 0 ? List.of(this) : List.of(parts);
     }
 
-    /** The slot does not continue the ledger. */
+    /**
+     * Returns an exception for a replication slot or WAL history that cannot resume at the ledger's position, so that
+     * changes may be lost.
+     */
     public static FollowException lostLog(String problem) {
         return new FollowException(
                 false,
@@ -60,8 +69,8 @@ public final class FollowException extends RuntimeException {
     }
 
     /**
-     * The ledger has followed this server's successor. An address with both hosts leads here while the successor is
-     * down.
+     * Returns an exception for a former primary: the ledger has already recorded changes from its successor. A URL with
+     * both hosts leads to it while the successor is down.
      */
     static FollowException formerPrimary(String problem) {
         return new FollowException(
@@ -72,7 +81,9 @@ public final class FollowException extends RuntimeException {
                         + " it records a gap, and sets the records back to this server's rows");
     }
 
-    /** A promoted standby continues the ledger, but lacks the slot. */
+    /**
+     * Returns an exception for a promoted standby that has the ledger's WAL history, but lacks the replication slot.
+     */
     public static FollowException lostByPromotion(String problem) {
         return new FollowException(
                 false,
@@ -83,7 +94,7 @@ public final class FollowException extends RuntimeException {
                         + " does that once");
     }
 
-    /** The slot is sound, but the log may lack changes. */
+    /** Returns an exception for a gap that requires {@code --repair}, although the replication slot is still usable. */
     public static FollowException needsRepair(String problem) {
         return new FollowException(
                 false,
@@ -101,7 +112,7 @@ public final class FollowException extends RuntimeException {
         return problem;
     }
 
-    /** The message with its statements in one line, for a warning. */
+    /** Returns the messages of all combined failures with their corrective statements, in one line for a warning. */
     public String withStatements() {
         return each().stream().map(FollowException::line).collect(Collectors.joining(" Also, "));
     }
@@ -110,12 +121,14 @@ public final class FollowException extends RuntimeException {
         return getMessage() + (statements.length == 0 ? "" : ": " + String.join(" ", statements));
     }
 
-    /** Whether the set-up is at fault. Otherwise the history may lack changes. */
+    /**
+     * Returns whether this is a configuration problem. Otherwise it is a recording gap: the history may lack changes.
+     */
     public boolean isRefusal() {
         return refusal;
     }
 
-    /** What a person should run. */
+    /** Returns the SQL statements or commands that an operator should run to correct the problem. */
     public List<String> statements() {
         return List.of(statements);
     }

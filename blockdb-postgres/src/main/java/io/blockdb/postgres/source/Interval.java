@@ -2,7 +2,7 @@ package io.blockdb.postgres.source;
 
 import java.time.Duration;
 
-/** Tells a loop when a period has passed. */
+/** A timer that a loop polls to find out whether a period has elapsed. The first period begins at construction. */
 public final class Interval {
 
     private final long nanos;
@@ -12,7 +12,7 @@ public final class Interval {
         nanos = period.toNanos();
     }
 
-    /** Whether the period is over. If so, the next one begins. */
+    /** Returns whether the period has elapsed, and if so begins the next one. */
     public boolean isDue() {
         boolean due = System.nanoTime() - begun >= nanos;
         if (due) {

@@ -7,23 +7,24 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The publication of a follower: the list of the tables whose changes PostgreSQL sends. */
+/** Manages the connector's publication, which lists the tables whose changes PostgreSQL sends. */
 public record Publication(Source source) {
     private static final String NOT_ALLOWED = "this user cannot change the publication";
 
     /**
-     * The publication's row in the catalog.
+     * Identifies a version of the publication's row in {@code pg_publication}.
      *
-     * @param oid 0 if there is none
-     * @param version changes with its options, its owner or its name, even if the change is undone
+     * @param oid the publication's OID; 0 if it does not exist
+     * @param version the row's {@code xmin}. It changes with the publication's options, owner or name, even if the
+     *     change is undone
      */
     public record Version(long oid, long version, long owner) {
 
         public static final Version NONE = new Version(0, 0, 0);
 
         /**
-         * Whether the follower may go on without a person. A new owner explains a new version, but may hide other
-         * changes.
+         * Returns whether the connector may continue with a later version without an operator: the row is unchanged, or
+         * has a new owner. A new owner explains a new version, but may hide other changes.
          */
         public boolean isContinuedBy(Version later) {
             return oid == later.oid && (version == later.version || (owner != 0 && owner != later.owner));
@@ -34,13 +35,16 @@ public record Publication(Source source) {
         return source.name().inSource();
     }
 
-    /** Its id, or 0 if it does not exist. */
+    /** Returns the publication's OID, or 0 if it does not exist. */
     public long oid() throws SQLException {
         return Long.parseLong(
                 source.sql().value("SELECT coalesce(max(oid), 0) FROM pg_publication WHERE pubname = ?", name()));
     }
 
-    /** A slot cannot read the log of a time without its publication. */
+    /**
+     * Throws if the publication was dropped, even if it was created again, because a slot cannot decode the WAL of a
+     * time without its publication.
+     */
     public void requireSame(Version known) throws SQLException {
         if (oid() != known.oid()) {
             throw dropped();
@@ -52,10 +56,11 @@ public record Publication(Source source) {
     }
 
     /**
-     * Creates it or adds tables.
+     * Creates the publication, or adds tables to it.
      *
-     * @param others the tables that are followed already
-     * @param correct whether to correct a publication that leaves changes out. Otherwise it is refused
+     * @param others the tables that are already captured
+     * @param correct whether to correct a publication whose options or filters omit changes. Otherwise such a
+     *     publication is rejected
      */
     public void publish(Collection<SourceTable> tables, Collection<SourceTable> others, boolean correct)
             throws SQLException {
@@ -76,11 +81,12 @@ public record Publication(Source source) {
                 throw FollowException.refusal(
                         subject + " must list its tables", "Run", "DROP PUBLICATION " + name() + ";", create);
             case "options" -> {
-                mend(correct, subject + " leaves changes out", alter + " SET " + options());
+                correctOrReject(correct, subject + " leaves changes out", alter + " SET " + options());
                 publish(tables, others, correct);
             }
             case "filters" ->
-                mend(correct, subject + " has a row filter or a list of columns", alter + " SET TABLE " + all + ";");
+                correctOrReject(
+                        correct, subject + " has a row filter or a list of columns", alter + " SET TABLE " + all + ";");
             default -> {
                 String missing = list(
                         tables.stream().filter(table -> table.membership() == 0).toList());
@@ -102,7 +108,10 @@ public record Publication(Source source) {
         return "CREATE PUBLICATION " + name() + (tables.isEmpty() ? "" : " FOR TABLE " + tables) + " WITH " + options();
     }
 
-    /** Throws if only an admin can publish these tables. It changes nothing, so they need no keys yet. */
+    /**
+     * Throws if only an administrator can publish these tables. It changes nothing, so the tables need not have keys
+     * yet.
+     */
     public void requireRightToPublish(Collection<SourceTable> tables) throws SQLException {
         List<SourceTable> missing =
                 tables.stream().filter(table -> table.membership() == 0).toList();
@@ -121,7 +130,7 @@ public record Publication(Source source) {
         }
     }
 
-    private void mend(boolean correct, String problem, String statement) throws SQLException {
+    private void correctOrReject(boolean correct, String problem, String statement) throws SQLException {
         if (!correct) {
             throw FollowException.refusal(problem, "Run", statement);
         }
@@ -132,7 +141,10 @@ public record Publication(Source source) {
         return tables.stream().map(SourceTable::sqlName).collect(Collectors.joining(", "));
     }
 
-    /** Removes a table, whatever its name is now. */
+    /**
+     * Removes a table from the publication. It is identified by the OID of its {@code pg_publication_rel} row, so its
+     * current name does not matter.
+     */
     public void remove(long membership) throws SQLException {
         String table =
                 source.sql().value("SELECT prrelid::regclass FROM pg_publication_rel WHERE oid = ?::oid", membership);

@@ -11,7 +11,10 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.postgresql.replication.LogSequenceNumber;
 
-/** The followed PostgreSQL database: its connections, its identity and its slots. Each connection has a deadline. */
+/**
+ * The captured PostgreSQL database: its connections, its identity and its replication slots. Every connection has a
+ * deadline, after which silence counts as a failure.
+ */
 public final class Source implements AutoCloseable {
 
     public static final String CONNECTION_FAILURE = "08006";
@@ -20,8 +23,9 @@ public final class Source implements AutoCloseable {
     private static final int VERSION_MIN = 14;
 
     /**
-     * Values must have the same text on every connection, and no limit for applications may end a long copy. Chunks and
-     * definitions must use their indexes, whatever the statistics say.
+     * The settings of every session. They make values print identically on all connections, and disable timeouts meant
+     * for applications, which could abort a long initial load. They also make chunk and catalog queries use indexes,
+     * whatever the statistics say.
      */
     private static final String SETTINGS = """
             SET TimeZone = 'UTC'; SET DateStyle = 'ISO, YMD'; SET IntervalStyle = postgres; SET extra_float_digits = 1;
@@ -29,7 +33,7 @@ public final class Source implements AutoCloseable {
             SELECT set_config(name, '0', false) FROM pg_settings
             WHERE name IN ('lock_timeout', 'idle_session_timeout', 'transaction_timeout')""";
 
-    /** A name in synchronous_standby_names, with or without quotes. */
+    /** Matches one name in {@code synchronous_standby_names}, with or without quotes. */
     private static final Pattern STANDBY_NAME = Pattern.compile("\"((?:[^\"]|\"\")*+)\"|[^\\s,()]+");
 
     private final PostgresUrl url;
@@ -38,7 +42,12 @@ public final class Source implements AutoCloseable {
     private final int version;
     private final int moneyScale;
 
-    /** @param database the id of the database, which one that was dropped and restored does not keep */
+    /**
+     * Identifies a database and its WAL history.
+     *
+     * @param system the cluster's system identifier
+     * @param database the database's OID, which changes if it is dropped and restored
+     */
     public record Identity(String system, long database, long timeline) {
         public boolean hasDatabaseOf(Identity other) {
             return system.equals(other.system) && database == other.database;
@@ -46,10 +55,12 @@ public final class Source implements AutoCloseable {
     }
 
     /**
-     * A replication slot.
+     * The state of a replication slot.
      *
-     * @param retained the bytes of the log that it keeps
-     * @param safe how many more it may keep; null without a limit
+     * @param confirmed its {@code confirmed_flush_lsn}; 0 if it has none yet
+     * @param lost whether PostgreSQL has invalidated it
+     * @param retained the bytes of WAL that it retains
+     * @param safe how many more bytes it may retain before it is invalidated; null without a limit
      */
     public record Slot(
             long confirmed,
@@ -58,7 +69,11 @@ public final class Source implements AutoCloseable {
             long retained,
             @Nullable Long safe) {}
 
-    /** @param chosen null for the name of the database */
+    /**
+     * Connects to the primary, and checks its version.
+     *
+     * @param chosen the connector's name, or null to derive it from the database's name
+     */
     public Source(PostgresUrl url, @Nullable ConnectorName chosen) throws SQLException {
         this.url = url.withDeadline().primary();
         sql = SqlSession.exclusive(this.url);
@@ -115,7 +130,10 @@ public final class Source implements AutoCloseable {
         }
     }
 
-    /** Asks the catalog, because the settings may not allow a connection for replication yet. */
+    /**
+     * Throws unless the user has the replication privilege. It queries the catalog, because the server's settings may
+     * not allow a replication connection yet.
+     */
     public void requireReplicationRight() throws SQLException {
         if (!holds("(SELECT rolsuper OR rolreplication FROM pg_roles WHERE rolname = session_user)"
                 + " OR pg_has_role(to_regrole('rds_replication'), 'MEMBER')")) {
@@ -144,14 +162,17 @@ public final class Source implements AutoCloseable {
         }
     }
 
-    /** The shared lock only labels the session as one of this command, for {@link #endLostSessions}. */
+    /**
+     * Applies the session settings, and takes a shared advisory lock that only labels the session as this command's,
+     * for {@link #endLostSessions}.
+     */
     private void prepare(SqlSession session) throws SQLException {
         session.execute(SETTINGS + "; SELECT pg_advisory_lock_shared(" + url.owner() + ")");
     }
 
     /**
-     * Ends this command's other sessions. Behind a proxy, PostgreSQL may never learn that we gave up a silent
-     * connection. Its session would keep the follower's lock, the slot or a snapshot.
+     * Terminates this command's other sessions. Behind a proxy, PostgreSQL may never learn that a silent connection was
+     * abandoned, and its session would keep the connector's lock, the slot or a snapshot.
      */
     private void endLostSessions() throws SQLException {
         sql.run("""
@@ -160,8 +181,9 @@ public final class Source implements AutoCloseable {
     }
 
     /**
-     * Refuses to be a synchronous standby. Commits would wait for the ledger, and would count as safe on a standby that
-     * cannot take over. An admin can change the setting at any time, so a running follower asks again and again.
+     * Throws if {@code synchronous_standby_names} could select the connector. Commits would then wait for the ledger,
+     * and would count as replicated to a standby that cannot take over. An administrator can change the setting at any
+     * time, so a running connector checks it repeatedly.
      */
     public void requireAsynchronous() throws SQLException {
         List<String> settings = sql.run(
@@ -183,8 +205,9 @@ public final class Source implements AutoCloseable {
     }
 
     /**
-     * Becomes the only follower of this name until the connection ends. Returns false if there is another. Call it
-     * before any further connection is opened.
+     * Takes the advisory lock that admits only one connector with this name, until the connection ends. Returns false
+     * if another connector holds it. Must be called before further connections are opened, because it terminates this
+     * command's other sessions.
      */
     public boolean tryLock() throws SQLException {
         endLostSessions();
@@ -213,7 +236,10 @@ public final class Source implements AutoCloseable {
         }
     }
 
-    /** Throws unless this is the expected database, and its log leads through an LSN of the expected timeline. */
+    /**
+     * Throws unless this is the expected database, and its WAL history includes the expected timeline up to
+     * {@code lsn}.
+     */
     public void requireHistory(Identity found, Identity expected, long lsn) throws SQLException {
         if (!found.hasDatabaseOf(expected)) {
             throw FollowException.lostLog(
@@ -233,7 +259,10 @@ public final class Source implements AutoCloseable {
         }
     }
 
-    /** The LSN at which this server's log has left an earlier timeline; 0 if it was never on that one. */
+    /**
+     * Returns the LSN at which this server's history branched off from an earlier timeline, or 0 if that timeline is
+     * not among its ancestors.
+     */
     public long endOfTimeline(Identity found, Identity earlier) throws SQLException {
         try (SqlSession replication = connectForReplication()) {
             String history = replication
@@ -246,7 +275,7 @@ public final class Source implements AutoCloseable {
         }
     }
 
-    /** The follower's own slot, or null. */
+    /** Returns the state of the connector's replication slot, or null if it does not exist. */
     public @Nullable Slot slot() throws SQLException {
         return slot(name.inSource());
     }
@@ -286,7 +315,10 @@ public final class Source implements AutoCloseable {
                 row.get(4).isEmpty() ? null : Long.valueOf(row.get(4)));
     }
 
-    /** Returns where a slot begins. Throws if that is after an LSN, because PostgreSQL would silently begin there. */
+    /**
+     * Returns a slot's {@code confirmed_flush_lsn}, at which streaming would start. Throws if the slot is missing,
+     * invalidated, or ahead of {@code lsn}, because PostgreSQL would silently skip the changes in between.
+     */
     public long requireSlot(String slotName, long lsn) throws SQLException {
         Slot slot = slot(slotName);
         String subject = "the slot " + name.inSource();

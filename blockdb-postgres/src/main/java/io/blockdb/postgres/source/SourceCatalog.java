@@ -27,21 +27,22 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads tables from PostgreSQL's catalog by their ids, and says why one cannot be followed. It locks no table, so it
- * answers during a migration too.
+ * Reads table definitions from PostgreSQL's catalog by OID, and determines why a table cannot be captured. It locks no
+ * user table, so a running migration does not block it.
  */
 public record SourceCatalog(Source source) {
 
-    /** From this version on, the log can have stored generated columns. */
+    /** The first major version of PostgreSQL that can publish stored generated columns. */
     public static final int GENERATED_COLUMNS_VERSION = 18;
 
     /**
-     * One statement, so that the definitions and the snapshot belong together. A row's xmin shows also a change that
-     * was undone.
+     * The query that describes the publication and the requested tables as JSON. It is one statement, so that the
+     * definitions match the reported snapshot. It includes the {@code xmin} of catalog rows, which reveals even a
+     * change that was undone.
      *
-     * <p>It runs before most groups of changes, and must take time in proportion to the tables that it is asked for.
-     * Each OFFSET 0 keeps a lookup in an index from becoming a join with a whole catalog. The subquery around the ids
-     * hides their number, so that PostgreSQL keeps one plan.
+     * <p>It runs before most groups of changes, so its cost must be proportional to the number of requested tables.
+     * Each {@code OFFSET 0} keeps the planner from turning an index lookup into a join with a whole catalog. The
+     * subquery around the OIDs hides their number, so that PostgreSQL keeps one generic plan.
      */
     private static final String DESCRIPTION = """
             WITH publication AS MATERIALIZED (
@@ -108,25 +109,29 @@ public record SourceCatalog(Source source) {
                 FROM unnest((SELECT ?::oid[])) wanted, LATERAL (SELECT * FROM pg_class WHERE oid = wanted OFFSET 0) root))""";
 
     /**
-     * What the catalog has at one moment.
+     * The result of one catalog read: the publication and some tables, as of one snapshot.
      *
-     * @param sound whether the publication sends every kind of change
-     * @param tables by their ids. A dropped one is missing
+     * @param sound whether the publication's options include every kind of change
+     * @param tables the tables by OID. A dropped table is absent
      */
     public record Reading(
             Snapshot snapshot, Publication.Version publication, boolean sound, Map<Long, SourceTable> tables) {}
 
     /**
-     * Which transactions a reading has seen. The log has only the lower 32 bits of their ids. That is enough, because a
-     * slot keeps PostgreSQL from using 2^31 more.
+     * The MVCC snapshot of a catalog read, which determines the transactions that it has seen. pgoutput sends only the
+     * low 32 bits of a transaction id. That suffices, because a slot keeps PostgreSQL from advancing by 2^31 ids.
      *
-     * @param next no transaction from this one on had ended
-     * @param open the earlier ones that had not ended
-     * @param micros the source's time
+     * @param next the snapshot's {@code xmax}: no transaction from this id on had ended
+     * @param open the lower ids of transactions that were still in progress
+     * @param micros the source's time, in microseconds since the epoch
      */
     public record Snapshot(int next, Set<Integer> open, long micros) {
 
-        /** @param text {@code XMIN:XMAX:OPEN,...} */
+        /**
+         * Parses the result of {@code pg_current_snapshot()}.
+         *
+         * @param text {@code XMIN:XMAX:OPEN,...}
+         */
         static Snapshot parse(String text, long micros) {
             List<Integer> ids = Stream.of(text.split("[:,]"))
                     .map(id -> (int) Long.parseLong(id))
@@ -139,7 +144,7 @@ public record SourceCatalog(Source source) {
         }
     }
 
-    /** The name of a table as a user gives it, perhaps with quotes or without its schema. */
+    /** Parses a table name given by the user. Double quotes are removed, and the schema defaults to {@code public}. */
     public static TableName parseName(String given) {
         if (given.contains("://")) {
             throw new UsageException("expected SCHEMA.TABLE, found an address");
@@ -147,7 +152,10 @@ public record SourceCatalog(Source source) {
         return TableNames.parseWritable((given.contains(".") ? "" : "public.") + given.replace("\"", ""));
     }
 
-    /** The ids of the tables that have these names now. */
+    /**
+     * Returns the OIDs of the relations that currently have these {@code SCHEMA.TABLE} names, by name. Unknown names
+     * are omitted.
+     */
     public Map<String, Long> resolve(Collection<String> names) throws SQLException {
         Map<String, Long> oids = new HashMap<>();
         for (List<String> row : source.sql().run("""
@@ -160,7 +168,7 @@ public record SourceCatalog(Source source) {
         return oids;
     }
 
-    /** The tables that have these names now. A name that no table has is missing. */
+    /** Reads the tables that currently have these names. Unknown names are omitted. */
     public Map<TableName, SourceTable> readNamed(List<TableName> names) throws IOException, SQLException {
         Map<String, Long> oids = resolve(names.stream().map(TableName::toString).toList());
         Map<Long, SourceTable> tables = read(oids.values()).tables();
@@ -203,7 +211,8 @@ public record SourceCatalog(Source source) {
                 omitted.add(column.text("name"));
             }
         }
-        // While it is a partition of another published table, the log has none of its changes under its own id.
+        // Include in the digest whether the table is a partition of another published table. While it is, pgoutput
+        // sends none of its changes under its own OID.
         List<String> files = new ArrayList<>(List.of(table.number("constraint", 0) + " " + table.has("within")));
         Set<Long> oids = new HashSet<>();
         boolean full = true;
@@ -264,7 +273,7 @@ public record SourceCatalog(Source source) {
                             + ". If it has neither, run",
                     "ALTER PUBLICATION " + publication + " DROP TABLE " + table.text("within") + ";");
         }
-        String cure = table.has("membership")
+        String remedy = table.has("membership")
                 ? "PostgreSQL may refuse its updates and deletes until you run follow with --remove --table " + name
                         + ", or"
                 : "Run";
@@ -280,11 +289,11 @@ public record SourceCatalog(Source source) {
                         "ALTER TABLE " + member.text("name") + " SET LOGGED;"));
             }
             try {
-                requireKey(member, partitioned, omitted, cure);
+                requireKey(member, partitioned, omitted, remedy);
             } catch (FollowException problem) {
                 problems.add(problem);
                 if (member.text("kind").equals("p")) {
-                    break; // Its partitions get their keys from it.
+                    break; // Skip its partitions, which inherit their keys from it.
                 }
             }
         }
@@ -313,27 +322,34 @@ public record SourceCatalog(Source source) {
                 "Follow the tables that hold them");
     }
 
-    /** PostgreSQL refuses the updates of a published table whose old rows it cannot identify. */
-    private void requireKey(ResponseFields member, boolean partitioned, List<String> omitted, String cure)
+    /**
+     * Throws unless a table or partition has a usable key and replica identity. PostgreSQL rejects updates of a
+     * published table whose old rows it cannot identify.
+     */
+    private void requireKey(ResponseFields member, boolean partitioned, List<String> omitted, String remedy)
             throws IOException {
         String name = member.text("name");
         String alter = "ALTER TABLE " + name;
         String identity = member.text("identity");
         List<String> key = member.items("key", String.class);
-        // A later partition inherits the primary key, but no replica identity.
+        // A partitioned table needs its primary key as the identity, because a later partition inherits the primary
+        // key, but not a replica identity.
         if (identity.equals("n")
                 || (identity.equals("i") && (key.isEmpty() || (partitioned && !member.isTrue("primary"))))) {
             throw FollowException.refusal(
-                    name + " needs a primary key as its replica identity", cure, alter + " REPLICA IDENTITY DEFAULT;");
+                    name + " needs a primary key as its replica identity",
+                    remedy,
+                    alter + " REPLICA IDENTITY DEFAULT;");
         }
         if (key.isEmpty() && member.has("unique")) {
             ResponseFields unique = member.object("unique");
-            // An index as the identity leaves the application's schema as it is, but would replace FULL.
+            // Prefer REPLICA IDENTITY USING INDEX, which leaves the application's schema unchanged, unless it would
+            // replace FULL.
             boolean usable = unique.isTrue("filled") && !partitioned && !identity.equals("f");
             throw FollowException.refusal(
                     name + " has no primary key, but a unique index on (" + unique.text("columns") + ")"
                             + (unique.isTrue("filled") ? "" : ", which can become one if no row has a null there"),
-                    cure,
+                    remedy,
                     alter
                             + (usable
                                     ? " REPLICA IDENTITY USING INDEX " + unique.text("index") + ";"
@@ -342,7 +358,7 @@ public record SourceCatalog(Source source) {
         if (key.isEmpty()) {
             throw FollowException.refusal(
                     name + " has no primary key",
-                    cure + (partitioned ? "" : " one of these"),
+                    remedy + (partitioned ? "" : " one of these"),
                     Stream.of(
                                     alter + " ADD PRIMARY KEY (COLUMN, ...);",
                                     alter + " ADD row_id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY;")
@@ -353,16 +369,18 @@ public record SourceCatalog(Source source) {
         if (member.isTrue("deferrable") && (partitioned || fullFails)) {
             throw FollowException.refusal(
                     name + " has a deferrable key beside partitions or virtual columns",
-                    cure,
+                    remedy,
                     alter + " DROP CONSTRAINT NAME, ADD PRIMARY KEY ("
                             + key.stream().map(SqlSession::identifier).collect(Collectors.joining(", ")) + ");");
         }
         if (member.isTrue("deferrable") && !identity.equals("f")) {
-            throw FollowException.refusal(name + " has a deferrable key", cure, alter + " REPLICA IDENTITY FULL;");
+            throw FollowException.refusal(name + " has a deferrable key", remedy, alter + " REPLICA IDENTITY FULL;");
         }
         if (identity.equals("f") && fullFails) {
             throw FollowException.refusal(
-                    name + " has a virtual column in its replica identity", cure, alter + " REPLICA IDENTITY DEFAULT;");
+                    name + " has a virtual column in its replica identity",
+                    remedy,
+                    alter + " REPLICA IDENTITY DEFAULT;");
         }
         for (String column : key) {
             if (omitted.contains(column)) {

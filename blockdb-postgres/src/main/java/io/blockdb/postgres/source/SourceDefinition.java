@@ -13,36 +13,48 @@ import java.util.Set;
 import java.util.function.Function;
 
 /**
- * A table's definition in PostgreSQL's catalog. It shows every event that can change rows without a message in the log.
- * While two definitions are equal, or the later one {@linkplain #isContinuedBy continues} the earlier, the log has
- * every change between them.
+ * A table's definition in PostgreSQL's catalog. It reflects every operation that can change rows without logical
+ * decoding reporting them, such as a table rewrite. If two definitions are equal, or the later one
+ * {@linkplain #isContinuedBy continues} the earlier, the stream has every change between them.
  *
- * @param columns those that the log has, in order
- * @param lastNumber the highest number that any column has had. It shows a column that was added and dropped again
- * @param key the names of the key's columns, in the order of the index. Empty if the table has no key
- * @param files a digest of the files, added defaults, partition links and the primary key's id
- * @param labels the id and version of each label of its enum types
- * @param composites a digest of the attributes of its composite types; empty if it has none
+ * @param columns the columns that logical replication sends, in order
+ * @param lastNumber the highest {@code attnum} ever assigned, which reveals a column that was added and dropped again
+ * @param key the names of the key columns, in index order. Empty if the table has no usable key
+ * @param files a digest of the relfilenodes, the columns added with a default, the partition links and the primary
+ *     key's OID
+ * @param labels the OID and {@code xmin} of each label of the table's enum types
+ * @param composites a digest of the attributes of the table's composite types; empty if it has none
  */
 public record SourceDefinition(
         List<Column> columns, int lastNumber, List<String> key, String files, List<String> labels, String composites) {
 
-    /** The ids from here on are those of users' types, which a restore changes. */
+    /** The lowest OID of user-defined types. Unlike those of built-in types, their OIDs change in a restore. */
     public static final long FIRST_USER_TYPE = 16_384;
 
-    /** bigint, smallint, integer, text and varchar. They print a value alike, so a key keeps its text among them. */
+    /**
+     * The OIDs of bigint, smallint, integer, text and varchar. These types print a value alike, so converting a key
+     * column among them leaves record keys unchanged.
+     */
     private static final Set<Long> PLAIN_TYPES = Set.of(20L, 21L, 23L, 25L, 1043L);
 
-    /** @param type the id of its type */
+    /**
+     * A column of the table.
+     *
+     * @param number the column's {@code attnum}
+     * @param type the OID of the column's type
+     */
     public record Column(int number, String name, long type) {}
 
-    /** Whether only new enum labels and new columns full of nulls lie between this definition and a later one. */
+    /**
+     * Returns whether a later definition differs at most by new enum labels and appended all-null columns, so that the
+     * table needs no comparison.
+     */
     public boolean isContinuedBy(SourceDefinition later) {
         int added = later.columns.size() - columns.size();
         return added >= 0
                 && later.lastNumber - lastNumber == added
                 && later.columns.subList(0, columns.size()).equals(columns)
-                // A user's type may bring a default or a change of its own.
+                // Accept only built-in types: a user-defined type may bring its own default, or change by itself.
                 && later.columns.stream()
                         .skip(columns.size())
                         .allMatch(column -> column.number() > lastNumber && column.type() < FIRST_USER_TYPE)
@@ -58,7 +70,10 @@ public record SourceDefinition(
                 .toList();
     }
 
-    /** Gives each column the number that its name has in another table. */
+    /**
+     * Returns this definition with each column given the number that its name has in {@code other}, or 0 if that lacks
+     * the name.
+     */
     public SourceDefinition numberedAs(SourceDefinition other) {
         List<Column> renumbered = columns.stream()
                 .map(column -> new Column(other.numberOf(column.name()), column.name(), column.type()))
@@ -66,7 +81,7 @@ public record SourceDefinition(
         return new SourceDefinition(renumbered, other.lastNumber, key, files, labels, composites);
     }
 
-    /** Whether it has more than half of the column names of another table. */
+    /** Returns whether this definition has more than half of the column names of {@code other}. */
     public boolean resembles(SourceDefinition other) {
         long shared = other.columns.stream()
                 .filter(column -> numberOf(column.name()) != SourceColumn.NO_NUMBER)
@@ -74,7 +89,10 @@ public record SourceDefinition(
         return 2 * shared > other.columns.size();
     }
 
-    /** Whether both have the same types in the same order, and the same names in any order. */
+    /**
+     * Returns whether both definitions have the same column types in the same order, and the same column names in any
+     * order.
+     */
     public boolean hasShapeOf(SourceDefinition other) {
         return types().equals(other.types())
                 && other.columns.stream().allMatch(column -> numberOf(column.name()) != SourceColumn.NO_NUMBER);
@@ -96,13 +114,16 @@ public record SourceDefinition(
                 .orElse(SourceColumn.NO_NUMBER);
     }
 
-    /** Where each column of the key is in {@link #columns}. */
+    /** Returns the index in {@link #columns} of each key column, in key order. */
     public List<Integer> keyPositions() {
         List<String> names = columns.stream().map(Column::name).toList();
         return key.stream().map(names::indexOf).toList();
     }
 
-    /** Whether both keys have the same columns, by name or by number, and print their values alike. */
+    /**
+     * Returns whether both definitions give rows the same record keys: their key columns match by name or by number,
+     * and have types that print values alike.
+     */
     public boolean hasKeyOf(SourceDefinition other) {
         return (key.equals(other.key) || ofKey(Column::number).equals(other.ofKey(Column::number)))
                 && ofKey(SourceDefinition::printedAs).equals(other.ofKey(SourceDefinition::printedAs));

@@ -5,13 +5,22 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** The settings of PostgreSQL that a follower needs. One restart changes them all. */
+/**
+ * Checks the PostgreSQL server settings that a connector needs. All wrong settings are reported together, so that one
+ * restart corrects them.
+ */
 public record SourceSettings(Source source) {
-    /** One for the follower, and two for a check. */
-    private static final int SPARE = 3;
+    /**
+     * The number of replication slots to recommend beyond those in use: one for the connector, and two for
+     * {@code --check}.
+     */
+    private static final int SPARE_SLOTS = 3;
 
-    /** Hosted services forbid {@code ALTER SYSTEM}. Each is recognised by a setting that only it has. */
-    private static final Map<String, String> HOSTED_CURES = Map.of(
+    /**
+     * How to enable logical decoding on managed services, which forbid {@code ALTER SYSTEM}. Each service is recognised
+     * by a setting that only it has.
+     */
+    private static final Map<String, String> HOSTED_REMEDIES = Map.of(
             "rds.logical_replication",
             "Set rds.logical_replication to 1 in the parameter group, and reboot",
             "cloudsql.logical_decoding",
@@ -19,7 +28,7 @@ public record SourceSettings(Source source) {
             "azure.extensions",
             "Set the server parameter wal_level to logical, and restart the server");
 
-    /** Throws one refusal for all settings that are wrong. */
+    /** Throws one exception that lists all wrong settings, if there are any. */
     public void require() throws SQLException {
         List<FollowException> wrong = new ArrayList<>();
         if (!setting("wal_level").equals("logical")) {
@@ -30,7 +39,7 @@ public record SourceSettings(Source source) {
                         "SELECT count(*) FROM pg_replication_slots WHERE slot_name <> ?",
                         source.name().inSource()));
         if (Integer.parseInt(setting("max_replication_slots")) <= others) {
-            wrong.add(change("no replication slot is free", "max_replication_slots = " + (others + SPARE)));
+            wrong.add(change("no replication slot is free", "max_replication_slots = " + (others + SPARE_SLOTS)));
         }
         if (setting("max_wal_senders").equals("0")) {
             wrong.add(change("max_wal_senders is 0", "max_wal_senders = 10"));
@@ -47,7 +56,7 @@ public record SourceSettings(Source source) {
 
     private FollowException wrongLevel() throws SQLException {
         String problem = "expected wal_level = logical, found " + setting("wal_level");
-        for (Map.Entry<String, String> hosted : HOSTED_CURES.entrySet()) {
+        for (Map.Entry<String, String> hosted : HOSTED_REMEDIES.entrySet()) {
             if (!source.sql()
                     .value("SELECT 1 FROM pg_settings WHERE name = ?", hosted.getKey())
                     .isEmpty()) {

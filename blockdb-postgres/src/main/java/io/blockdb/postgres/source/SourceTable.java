@@ -7,16 +7,16 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A table as one reading of PostgreSQL's catalog describes it.
+ * A PostgreSQL table, as one catalog read describes it.
  *
  * @param name {@code SCHEMA.TABLE} without quotes
- * @param members the ids of the table and all of its partitions
- * @param omitted the generated columns that the log does not have
- * @param fullIdentity whether the log has whole old rows, of all partitions
- * @param primaryKey whether its key is the primary key, and no other index
- * @param membership the id of its place in the publication, or 0
- * @param estimate about how many rows it has
- * @param problem why it can be neither admitted nor compared; null if it can
+ * @param members the OIDs of the table and all its partitions
+ * @param omitted the generated columns that logical replication does not send
+ * @param fullIdentity whether the table and all its partitions have {@code REPLICA IDENTITY FULL}
+ * @param primaryKey whether its key is the primary key, rather than another index
+ * @param membership the OID of its row in {@code pg_publication_rel}, or 0 if it is not in the publication
+ * @param estimate the planner's estimate of its row count
+ * @param problem why the table can be neither added nor compared; null if it can
  */
 public record SourceTable(
         String name,
@@ -33,10 +33,10 @@ public record SourceTable(
         SourceDefinition definition,
         @Nullable FollowException problem) {
 
-    /** bigint, smallint and integer. */
+    /** The type OIDs of bigint, smallint and integer. */
     private static final Set<Long> INTEGER_TYPES = Set.of(20L, 21L, 23L);
 
-    /** The names of the columns that would be recorded although they suggest a secret. */
+    /** Returns the columns that a column selection would record although their names suggest a secret. */
     public List<String> suspiciousColumns(ColumnChoice choice) {
         boolean serial = definition.columns().stream()
                 .allMatch(column -> !definition.key().contains(column.name()) || INTEGER_TYPES.contains(column.type()));

@@ -7,9 +7,12 @@ import java.util.Map;
 import java.util.Properties;
 import org.postgresql.PGProperty;
 
-/** Turns the parameters of an address into properties of pgjdbc, which would silently ignore most names of libpq. */
+/**
+ * Converts the libpq-style parameters of a PostgreSQL URL into pgjdbc properties. The driver would silently ignore most
+ * of libpq's names.
+ */
 final class ConnectionParameters {
-    /** Parameters that differ only in their names. */
+    /** The libpq parameters whose pgjdbc equivalents differ only in name. */
     private static final Map<String, PGProperty> RENAMED = Map.of(
             "application_name",
             PGProperty.APPLICATION_NAME,
@@ -29,12 +32,18 @@ final class ConnectionParameters {
     private final List<String> warnings = new ArrayList<>();
     private boolean needsWritable;
 
-    /** @param argument where the user gave the address, for messages. These never quote a value */
+    /**
+     * Converts the parameters, and collects warnings about unsupported ones.
+     *
+     * @param argument the command-line argument that has the URL, for messages. Messages never quote a parameter's
+     *     value
+     */
     ConnectionParameters(String argument, Map<String, String> given) {
         this.argument = argument;
         given.forEach(this::add);
         if (properties.remove("sslrootcert", "system")) {
-            // Anybody can get a certificate from a public authority, so only the host's name proves something.
+            // Require verify-full: anybody can get a certificate from a public authority, so only the host name check
+            // proves anything.
             requireValue(
                     "sslmode beside sslrootcert=system", given.getOrDefault("sslmode", "verify-full"), "verify-full");
             PGProperty.SSL_MODE.set(properties, "verify-full");
@@ -46,12 +55,15 @@ final class ConnectionParameters {
         return properties;
     }
 
-    /** One for each parameter that has no effect. */
+    /** Returns a warning for each parameter that has no effect. */
     List<String> warnings() {
         return List.copyOf(warnings);
     }
 
-    /** Whether a primary whose sessions are read-only is passed over. */
+    /**
+     * Returns whether {@code target_session_attrs} is {@code read-write}, so that a primary whose sessions are
+     * read-only is skipped.
+     */
     boolean needsWritable() {
         return needsWritable;
     }

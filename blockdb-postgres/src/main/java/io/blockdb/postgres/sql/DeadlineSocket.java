@@ -19,10 +19,12 @@ import java.util.function.BooleanSupplier;
 import javax.net.SocketFactory;
 
 /**
- * A socket that closes itself when its reader has waited too long for a byte.
+ * A socket that closes itself when a read has waited too long for a byte, unless PostgreSQL is still executing the
+ * request.
  *
- * <p>pgjdbc's own {@code socketTimeout} cannot do this. In a stream it takes a time-out for "no message yet", also in
- * the middle of a message. And it would end a statement that rightly waits, such as the creation of a slot.
+ * <p>pgjdbc's {@code socketTimeout} cannot do this. In a replication stream the driver treats a timeout as "no message
+ * yet", even in the middle of a message. It would also abort a statement that is legitimately waiting, such as the
+ * creation of a slot.
  *
  * <p>Only reads have a deadline. Requests are small, so a write never waits for the peer.
  *
@@ -30,30 +32,45 @@ import javax.net.SocketFactory;
  */
 public final class DeadlineSocket extends Socket {
 
-    /** How long a read blocks before it looks at the deadline. */
+    /** The longest that a read blocks before it checks the deadline. */
     private static final int SLICE_MILLIS = 1_000;
 
-    /** The time between two questions whether the server still works. */
+    /** The interval between probes of whether the server is still executing an overdue request. */
     private static final long PROBE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private final Deadline deadline;
 
-    /** The time-out that the driver has set; 0 for none. */
+    /** The read timeout that the driver has set; 0 for none. */
     private int driverMillis;
 
-    /** Whether the last read has brought nothing. Time in which nobody wants to read is no silence. */
+    /**
+     * Whether a read has begun and no byte has arrived since. The deadline runs only then, so time without any read
+     * does not count as silence.
+     */
     private boolean waiting;
 
-    /** While waiting: when the server is asked next, or when the socket is closed. */
-    private long dueAt;
+    /**
+     * While waiting for a byte, the {@link System#nanoTime} at which the server is next probed or the socket is closed.
+     */
+    private long dueNanos;
 
-    /** Whether the server has denied that it works. Its answer may be on the way, so it gets one more slice. */
-    private boolean denied;
+    /**
+     * Whether the last probe found that the server is not executing the request. The response may still be in transit,
+     * so the socket waits one more slice before closing.
+     */
+    private boolean serverIdle;
 
-    /** @param serverWorks asks, on another connection, whether the server is still busy with this one's request */
+    /**
+     * How long a connection may be silent, and how to find out whether to wait longer.
+     *
+     * @param serverWorks checks, on another connection, whether the server is still executing this connection's request
+     */
     record Deadline(int seconds, BooleanSupplier serverWorks) {}
 
-    /** The failure of a read. It is no {@link SocketTimeoutException}, so the driver does not swallow it. */
+    /**
+     * Thrown by a read that has exceeded the deadline. It is not a {@link SocketTimeoutException}, which the driver
+     * would swallow.
+     */
     static final class SilenceException extends SocketException {
         private static final long serialVersionUID = 1L;
 
@@ -62,7 +79,10 @@ public final class DeadlineSocket extends Socket {
         }
     }
 
-    /** pgjdbc creates this class by its name, and can give it only a text. That text names the deadline. */
+    /**
+     * The socket factory for pgjdbc. The driver instantiates it by class name, and can pass only a string, so that
+     * string is an id under which the deadline is registered.
+     */
     public static final class Factory extends SocketFactory {
         private static final Map<String, Deadline> CONNECTING = new ConcurrentHashMap<>();
 
@@ -87,7 +107,7 @@ public final class DeadlineSocket extends Socket {
             }
         }
 
-        /** The only method that pgjdbc calls. */
+        /** Creates an unconnected socket. This is the only overload that pgjdbc calls. */
         @Override
         public Socket createSocket() {
             return new DeadlineSocket(deadline);
@@ -128,7 +148,10 @@ public final class DeadlineSocket extends Socket {
         return driverMillis;
     }
 
-    /** TLS reads from this stream too, so the deadline holds below it. */
+    /**
+     * Returns an input stream whose reads enforce the deadline. TLS reads from this stream too, so the deadline also
+     * covers encrypted connections.
+     */
     @Override
     public InputStream getInputStream() throws IOException {
         return new FilterInputStream(super.getInputStream()) {
@@ -148,8 +171,8 @@ public final class DeadlineSocket extends Socket {
     private int readInTime(InputStream in, byte[] bytes, int from, int length) throws IOException {
         if (!waiting) {
             waiting = true;
-            denied = false;
-            dueAt = System.nanoTime() + TimeUnit.SECONDS.toNanos(deadline.seconds());
+            serverIdle = false;
+            dueNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(deadline.seconds());
         }
         int wanted = getSoTimeout();
         for (int left = wanted; ; left -= wanted == 0 ? 0 : SLICE_MILLIS) {
@@ -168,14 +191,14 @@ public final class DeadlineSocket extends Socket {
     }
 
     private void closeIfOverdue() throws IOException {
-        if (System.nanoTime() - dueAt < 0) {
+        if (System.nanoTime() - dueNanos < 0) {
             return;
         }
-        if (denied) {
+        if (serverIdle) {
             close();
             throw new SilenceException(deadline.seconds());
         }
-        denied = !deadline.serverWorks().getAsBoolean();
-        dueAt = System.nanoTime() + (denied ? TimeUnit.MILLISECONDS.toNanos(SLICE_MILLIS) : PROBE_NANOS);
+        serverIdle = !deadline.serverWorks().getAsBoolean();
+        dueNanos = System.nanoTime() + (serverIdle ? TimeUnit.MILLISECONDS.toNanos(SLICE_MILLIS) : PROBE_NANOS);
     }
 }

@@ -26,7 +26,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.postgresql.PGProperty;
 
-/** The address of a PostgreSQL database. Its text and its messages never have the password. */
+/**
+ * The URL of a PostgreSQL database, with one or more hosts. Neither {@link #toString} nor any error message contains
+ * the password.
+ */
 public final class PostgresUrl {
 
     private static final String HOST = "(?:[\\w.-]++|\\[[\\p{XDigit}:.]+])";
@@ -35,7 +38,7 @@ public final class PostgresUrl {
             + "(?<hosts>(?:" + HOST + "(?::\\d{1,5}+)?,?)*+)"
             + "(?:/(?<database>[^/?@]*))?(?:\\?(?<query>\\w+=.*))?");
 
-    /** The longest silence of a connection, unless the parameter {@code socketTimeout} gives another. */
+    /** How long a connection with a deadline may be silent, unless the parameter {@code socketTimeout} overrides it. */
     private static final int SILENCE_SECONDS = 30;
 
     private static final Map<String, String> REPLICATION =
@@ -43,7 +46,7 @@ public final class PostgresUrl {
 
     private final String argument;
 
-    /** Each perhaps with its port. */
+    /** The hosts, each as {@code HOST} or {@code HOST:PORT}. */
     private final List<String> hosts;
 
     private final String database;
@@ -53,11 +56,11 @@ public final class PostgresUrl {
     private final int silenceSeconds;
 
     /**
-     * Parses an address.
+     * Parses a libpq or JDBC connection URL.
      *
-     * @param command the command, as PostgreSQL lists its connections
-     * @param argument where the user gave the text, for messages
-     * @param variables returns an environment variable, or an empty text
+     * @param command the command's name, which becomes part of {@code application_name}
+     * @param argument the command-line argument that has the URL, for messages
+     * @param variables returns the value of an environment variable, or an empty string
      */
     public PostgresUrl(String text, String command, String argument, UnaryOperator<String> variables) {
         this.argument = argument;
@@ -67,7 +70,8 @@ public final class PostgresUrl {
         }
         properties.putAll(
                 Map.of("ApplicationName", "blockdb " + command, "tcpKeepAlive", "true", "loginTimeout", "30"));
-        // Otherwise the driver sends the application's name with SET, which a pool may pass on to its next client.
+        // Without this, the driver sends application_name with SET, which a connection pooler may pass on to its next
+        // client.
         properties.setProperty("assumeMinServerVersion", "10");
         Map<String, String> given = new LinkedHashMap<>();
         for (String name : List.of("user", "password", "sslmode", "sslrootcert")) {
@@ -104,8 +108,8 @@ public final class PostgresUrl {
     }
 
     /**
-     * As in libpq, the parameters {@code host} and {@code port} replace those of the address, and one port holds for
-     * all hosts.
+     * Returns the hosts with their ports. As in libpq, the parameters {@code host} and {@code port} override the URL's
+     * authority, and a single port applies to all hosts.
      */
     private List<String> takeHosts(String authority, Map<String, String> given) {
         List<String> names = new ArrayList<>();
@@ -126,28 +130,29 @@ public final class PostgresUrl {
         if (names.isEmpty() || (ports.size() > 1 && ports.size() != names.size())) {
             throw malformed();
         }
-        List<String> places = new ArrayList<>();
+        List<String> hostsWithPorts = new ArrayList<>();
         for (int i = 0; i < names.size(); i++) {
             String port = ports.get(ports.size() == 1 ? 0 : i);
             if (!port.matches("\\d{0,5}")) {
                 throw malformed();
             }
-            places.add(names.get(i) + (port.isEmpty() ? "" : ":" + port));
+            hostsWithPorts.add(names.get(i) + (port.isEmpty() ? "" : ":" + port));
         }
-        return places;
+        return hostsWithPorts;
     }
 
-    /** One for each parameter that has no effect. */
+    /** Returns a warning for each URL parameter that has no effect. */
     public List<String> warnings() {
         return parameters.warnings();
     }
 
     /**
-     * Of several hosts, the first that is a primary now. The driver would choose again for each connection. A follower
-     * could then check the history of one server, and read the log of another.
+     * Returns this URL narrowed to the first host that is currently a primary. A URL with one host is returned
+     * unchecked. The driver would choose again for each connection, so a connector could check one server's history and
+     * then read another's WAL.
      *
-     * @throws SQLException a transient one if primaries are on different timelines. The earlier one may be a former
-     *     primary, or the later one a promoted copy, and only a person knows which
+     * @throws SQLException with a transient SQLSTATE if several primaries are on different timelines. The earlier one
+     *     may be a former primary, or the later one a promoted copy, and only an operator can tell which
      */
     public PostgresUrl primary() throws SQLException {
         if (hosts.size() == 1) {
@@ -163,7 +168,7 @@ public final class PostgresUrl {
                 primaries.add(one);
             } catch (SQLException e) {
                 findings.add(host + ": " + SqlSession.message(e));
-                // Another try is worthwhile if any host may become the primary.
+                // Prefer a transient SQLSTATE, because a retry is worthwhile if any host may yet become the primary.
                 state = state == null || SqlSession.isTransient(e) ? e.getSQLState() : state;
             }
         }
@@ -175,7 +180,10 @@ public final class PostgresUrl {
         return primaries.get(0);
     }
 
-    /** Several hosts may lead to one server, for example through two pools. */
+    /**
+     * Throws if the primaries are on different timelines. Several primaries on one timeline are accepted, because the
+     * hosts may lead to the same server, for example through two poolers.
+     */
     private static void requireOneTimeline(List<PostgresUrl> primaries) throws SQLException {
         Map<Long, String> found = new LinkedHashMap<>();
         for (PostgresUrl primary : primaries) {
@@ -191,7 +199,10 @@ public final class PostgresUrl {
         }
     }
 
-    /** The name of a WAL file begins with the timeline, and every user may ask for it. */
+    /**
+     * Returns the server's current timeline. It is taken from the name of the current WAL file, which needs no
+     * privilege.
+     */
     private long timeline() throws SQLException {
         try (SqlSession sql = new SqlSession(this)) {
             return Long.parseLong(sql.value("SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8)"), 16);
@@ -211,19 +222,24 @@ public final class PostgresUrl {
         }
     }
 
-    /** The same database, for connections that also take the commands of logical replication. */
+    /**
+     * Returns a URL for replication connections to the same database, which accept both replication commands and SQL.
+     */
     public PostgresUrl forReplication() {
         return new PostgresUrl(this, hosts, REPLICATION, silenceSeconds);
     }
 
-    /** The same database, for ordinary connections. */
+    /** Returns a URL for ordinary, non-replication connections to the same database. */
     PostgresUrl forQueries() {
         PostgresUrl plain = new PostgresUrl(this, hosts, Map.of(), silenceSeconds);
         plain.properties.remove("replication");
         return plain;
     }
 
-    /** The same database, for connections that fail when they fall silent. See {@link DeadlineSocket}. */
+    /**
+     * Returns a URL for connections to the same database that fail if the server falls silent. See
+     * {@link DeadlineSocket}.
+     */
     public PostgresUrl withDeadline() {
         String given = properties.getProperty("socketTimeout", "0");
         if (!given.matches("[0-9]{1,9}")) {
@@ -233,12 +249,15 @@ public final class PostgresUrl {
         return new PostgresUrl(this, hosts, Map.of(), seconds == 0 ? SILENCE_SECONDS : seconds);
     }
 
-    /** The name of the database; empty if the address leaves it to the server. */
+    /** Returns the database's name, or an empty string if the URL leaves it to the server. */
     public String database() {
         return database;
     }
 
-    /** A random number that tells the connections of one command from all others. Derived addresses share it. */
+    /**
+     * Returns a random number that distinguishes this command's connections from all others. URLs derived from this one
+     * share it.
+     */
     public long owner() {
         return owner;
     }
@@ -270,22 +289,24 @@ public final class PostgresUrl {
         return properties.containsKey("replication");
     }
 
-    /** After how many runs the driver may keep a statement on the server. */
+    /** Returns after how many executions the driver may turn a statement into a server-side prepared statement. */
     int prepareThreshold() throws SQLException {
         return PGProperty.PREPARE_THRESHOLD.getInt(properties);
     }
 
     /**
-     * Opens a connection that keeps no statement on the server, because it may be shared.
+     * Opens a connection without server-side prepared statements, because a pooler may share its session.
      *
-     * @param serverWorks whether a silent connection may wait beyond its deadline
+     * @param serverWorks checks whether the server is still executing a request, so that a silent connection may wait
+     *     beyond its deadline
      */
     Connection connect(BooleanSupplier serverWorks) throws SQLException {
-        String address = "jdbc:postgresql://" + place();
+        String address = "jdbc:postgresql://" + hostsAndDatabase();
         Properties stateless = new Properties();
         stateless.putAll(properties);
         PGProperty.PREPARE_THRESHOLD.set(stateless, 0);
-        // With "always", the driver would make the whole session read-only.
+        // With readOnlyMode=always, the driver would make the whole session read-only, and a pooler may share that
+        // session.
         stateless.remove("readOnlyMode", "always");
         return hasDeadline()
                 ? DeadlineSocket.Factory.connect(
@@ -293,12 +314,12 @@ public final class PostgresUrl {
                 : new org.postgresql.Driver().connect(address, stateless);
     }
 
-    private String place() {
+    private String hostsAndDatabase() {
         return String.join(",", hosts) + "/" + URLEncoder.encode(database, UTF_8);
     }
 
     @Override
     public String toString() {
-        return "PostgreSQL at " + place();
+        return "PostgreSQL at " + hostsAndDatabase();
     }
 }

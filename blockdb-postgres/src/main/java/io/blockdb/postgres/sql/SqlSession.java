@@ -21,11 +21,11 @@ import org.postgresql.util.PSQLException;
 import org.postgresql.util.ServerErrorMessage;
 
 /**
- * A connection to PostgreSQL. What is not committed is lost when it closes.
+ * A connection to PostgreSQL that is safe to use behind a connection pooler. Uncommitted work is lost when it closes.
  *
- * <p>A pool may give the server's session to another client after any transaction, and a killed program cannot clean
- * up. So on a shared session, settings and locks belong to a transaction, and no statement has a name. A caller that
- * needs more must use {@link #exclusive}.
+ * <p>A pooler may hand the server session to another client after any transaction, and a killed program cannot clean
+ * up. On a shared session, settings and locks are therefore transaction-scoped, and no prepared statement is named. A
+ * caller that needs session state must use {@link #exclusive}.
  */
 public final class SqlSession implements AutoCloseable {
 
@@ -35,8 +35,8 @@ public final class SqlSession implements AutoCloseable {
     static final String CANNOT_CONNECT_NOW = "57P03";
 
     /**
-     * No user's function may stand in for a built-in one, and no policy may hide a row. The keepalives free the lock of
-     * a program whose machine has gone.
+     * The settings of every session. No user-defined function may shadow a built-in one, and no row security policy may
+     * silently hide a row. TCP keepalives release the locks of a client whose machine has failed.
      */
     private static final String SETTINGS = """
             SET search_path = pg_catalog, pg_temp; SET row_security = off; SET standard_conforming_strings = on;
@@ -45,31 +45,44 @@ public final class SqlSession implements AutoCloseable {
 
     private static final String LOCAL_SETTINGS = SETTINGS.replace("SET ", "SET LOCAL ");
 
-    /** Whatever the default is. A serializable transaction can fail in its commit. */
+    /**
+     * The isolation level of transactions on a shared session, regardless of the server's default, because a
+     * serializable transaction can fail at commit.
+     */
     private static final String ISOLATION = "ISOLATION LEVEL READ COMMITTED";
 
     private final PostgresUrl url;
     private final Connection connection;
 
-    /** Whether other clients may get the server's session. If so, a transaction is always open, which keeps it ours. */
+    /**
+     * Whether a pooler may hand the server session to other clients. If so, a transaction is always kept open, which
+     * pins the session to this connection.
+     */
     private final boolean shared;
 
-    /** The keys of the advisory locks that it holds. */
+    /** The keys of the advisory locks that this session holds. */
     private final List<Long> locks = new ArrayList<>();
 
-    /** The server's process, or an empty text if nobody may ask about it. The driver's login thread reads it. */
-    private volatile String process = "";
+    /**
+     * The backend's process id, or an empty string if it must not be probed after a deadline. Volatile, because the
+     * driver's login thread reads it.
+     */
+    private volatile String backendPid = "";
 
     /**
-     * Opens a session whose statements wait for {@link #commit}. They must create no state that outlives their
-     * transaction.
+     * Opens a session without auto-commit, whose statements take effect with {@link #commit}. They must create no state
+     * that outlives their transaction.
      */
     public SqlSession(PostgresUrl url) throws SQLException {
         this(url, false, url.hasDeadline());
     }
 
-    /** @param patient whether a statement may outlast the deadline while the server works on it */
-    private SqlSession(PostgresUrl url, boolean autoCommit, boolean patient) throws SQLException {
+    /**
+     * Connects, detects a connection pooler, and applies the session settings.
+     *
+     * @param waitWhileBusy whether a statement may exceed the deadline while the server is still executing it
+     */
+    private SqlSession(PostgresUrl url, boolean autoCommit, boolean waitWhileBusy) throws SQLException {
         this.url = url;
         connection = url.connect(this::serverWorks);
         try {
@@ -77,18 +90,18 @@ public final class SqlSession implements AutoCloseable {
             if (!encoding.equals("UTF8")) {
                 throw new SQLException("expected a database with the encoding UTF8, found " + encoding);
             }
-            // A pool makes up the process id of the login, because it must route the requests to cancel a statement.
+            // Detect a pooler: it reports a synthetic process id at login, because it must route cancel requests.
             String backend = value("SELECT pg_catalog.pg_backend_pid()");
             boolean pooled = !backend.equals(String.valueOf(driver().getBackendPID()));
             if (pooled && url.isForReplication()) {
-                // This fails if the pool has ignored the request for replication, and has given us an ordinary session.
+                // This fails if the pooler has ignored the replication parameter, and opened an ordinary session.
                 execute("IDENTIFY_SYSTEM");
             }
             shared = pooled && !url.isForReplication();
             if (!shared) {
                 execute(SETTINGS);
                 driver().setPrepareThreshold(url.prepareThreshold());
-                process = patient ? backend : "";
+                backendPid = waitWhileBusy ? backend : "";
             }
             connection.setAutoCommit(autoCommit);
             if (shared && !autoCommit) {
@@ -101,8 +114,8 @@ public final class SqlSession implements AutoCloseable {
     }
 
     /**
-     * Opens a session that ends with its connection, and so may have any state. Each statement commits by itself.
-     * Behind a pool it uses a connection for replication, which also takes SQL, and which pools do not share.
+     * Opens an auto-commit session that is never shared, so it may hold any session state. Behind a pooler it uses a
+     * replication connection, which also accepts SQL, and which poolers do not share.
      */
     public static SqlSession exclusive(PostgresUrl url) throws SQLException {
         SqlSession session = new SqlSession(url, true, url.hasDeadline());
@@ -121,21 +134,24 @@ public final class SqlSession implements AutoCloseable {
         }
     }
 
-    /** Whether the server's process computes or waits for a lock. If it waits for us, the bytes between us are lost. */
+    /**
+     * Returns whether this session's backend is still executing a statement or waiting for a lock, as seen from another
+     * connection. If it is waiting for the client instead, the connection has lost data.
+     */
     private boolean serverWorks() {
-        if (process.isEmpty()) {
+        if (backendPid.isEmpty()) {
             return false;
         }
         try (SqlSession other = new SqlSession(url.forQueries(), false, false)) {
             return !other.value("""
                     SELECT 1 FROM pg_stat_activity WHERE pid = ?::int AND usename = session_user
-                        AND coalesce(wait_event_type, '') NOT IN ('Client', 'Activity')""", process).isEmpty();
+                        AND coalesce(wait_event_type, '') NOT IN ('Client', 'Activity')""", backendPid).isEmpty();
         } catch (SQLException unreachable) {
             return false;
         }
     }
 
-    /** Whether the server refuses new connections because it shuts down. Any thread may ask. */
+    /** Returns whether the server rejects new connections because it is shutting down. Thread-safe. */
     public boolean isServerStopping() {
         try {
             url.forQueries().connect(() -> false).close();
@@ -152,7 +168,10 @@ public final class SqlSession implements AutoCloseable {
         }
     }
 
-    /** Runs a statement. Returns false, and keeps the transaction, if it would wait longer than this for a lock. */
+    /**
+     * Runs a statement with a lock timeout. Returns false if the timeout expires, in which case only this statement is
+     * rolled back.
+     */
     public boolean executeWithin(int millis, String sql) throws SQLException {
         try {
             execute("SAVEPOINT wait; SET LOCAL lock_timeout = " + millis + "; " + sql
@@ -168,7 +187,8 @@ public final class SqlSession implements AutoCloseable {
     }
 
     /**
-     * Takes an advisory lock until the connection ends. Returns false if another session keeps it for longer than this.
+     * Takes an advisory lock, and holds it until the connection ends. Returns false if another session does not release
+     * it within {@code millis}.
      */
     public boolean lockWithin(int millis, long key) throws SQLException {
         String function = shared ? "pg_advisory_xact_lock" : "pg_advisory_lock";
@@ -179,7 +199,9 @@ public final class SqlSession implements AutoCloseable {
         return taken;
     }
 
-    /** Runs a statement, and returns its rows if it has any. NULL becomes an empty text. */
+    /**
+     * Runs a statement with parameters, and returns its rows as strings, if it has any. NULL becomes an empty string.
+     */
     public List<List<String>> run(String sql, Object... parameters) throws SQLException {
         try (PreparedStatement statement = connection.prepareStatement(sql)) {
             for (int i = 0; i < parameters.length; i++) {
@@ -198,25 +220,28 @@ public final class SqlSession implements AutoCloseable {
         }
     }
 
-    /** The first cell of a result, or an empty text. */
+    /**
+     * Runs a query, and returns the first column of its first row, or an empty string if that is NULL or there is no
+     * row.
+     */
     public String value(String sql, Object... parameters) throws SQLException {
         List<List<String>> rows = run(sql, parameters);
         return rows.isEmpty() ? "" : rows.get(0).get(0);
     }
 
-    /** Inserts rows that have the binary format of COPY. */
+    /** Inserts rows into a table with {@code COPY}. They must be in its binary format. */
     public void copy(String table, byte[] rows) throws SQLException {
         CopyIn copy = driver().getCopyAPI().copyIn("COPY " + table + " FROM STDIN BINARY");
         copy.writeToCopy(rows, 0, rows.length);
         copy.endCopy();
     }
 
-    /** What pgjdbc offers beyond JDBC. */
+    /** Returns pgjdbc's extended interface to the connection, for replication and {@code COPY}. */
     public PGConnection driver() throws SQLException {
         return connection.unwrap(PGConnection.class);
     }
 
-    /** Cuts the connection, even while another thread uses it. */
+    /** Closes the connection abruptly, even while another thread is using it. */
     public void abort() throws SQLException {
         connection.abort(Runnable::run);
     }
@@ -226,8 +251,9 @@ public final class SqlSession implements AutoCloseable {
             connection.commit();
             return;
         }
-        // The session holds the locks between the two transactions, so nobody else gets them. It is one request, which
-        // the server completes even if we are killed. Deferred constraints must fail before the session has a lock.
+        // Hold session-level locks between the two transactions, so that nobody else can take the locks. This is one
+        // request, which the server completes even if the client is killed. Deferred constraints must fail before a
+        // session-level lock is taken.
         execute("SET CONSTRAINTS ALL IMMEDIATE; " + forEachLock("pg_advisory_lock")
                 + "COMMIT; BEGIN " + ISOLATION + "; "
                 + forEachLock("pg_advisory_xact_lock") + forEachLock("pg_advisory_unlock") + LOCAL_SETTINGS);
@@ -252,7 +278,10 @@ public final class SqlSession implements AutoCloseable {
         return "'" + text.replace("'", "''") + "'";
     }
 
-    /** Cuts a text and appends digits of its hash. The result has at most {@code bytes} bytes. */
+    /**
+     * Truncates a string, and appends an underscore and {@code digits} hexadecimal digits of its SHA-256. The result
+     * has at most {@code bytes} bytes in UTF-8.
+     */
     public static String shorten(String text, int bytes, int digits) {
         CharBuffer kept = CharBuffer.wrap(text);
         UTF_8.newEncoder().encode(kept, ByteBuffer.allocate(bytes - digits - 1), true);
@@ -261,26 +290,31 @@ public final class SqlSession implements AutoCloseable {
     }
 
     /**
-     * Whether a failure may pass: a lost connection, a deadlock, a lack of resources, a restart, a standby or a lock.
+     * Returns whether a failure may be transient: a lost connection, a deadlock, a lack of resources, a restart, a
+     * read-only standby or a lock timeout.
      */
     public static boolean isTransient(SQLException failure) {
         return String.valueOf(failure.getSQLState())
                 .matches("(08|40|53|57)...|" + READ_ONLY + "|" + LOCK_NOT_AVAILABLE);
     }
 
-    /** Whether a row, table, view, column or function is missing, is in the way, or has another definition. */
+    /**
+     * Returns whether a failure means that a row, table, view, column or function is missing, already exists, or has an
+     * unexpected definition.
+     */
     public static boolean isSchemaMismatch(SQLException failure) {
         return String.valueOf(failure.getSQLState()).matches("23...|22P04|42(P01|P07|P13|P16|703|723|809)");
     }
 
-    /** The message of a failure without its details, which may quote values. */
+    /** Returns a failure's primary message, without the server's detail fields, which may quote row values. */
     public static String message(SQLException failure) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             if (cause instanceof DeadlineSocket.SilenceException) {
                 return String.valueOf(cause.getMessage());
             }
         }
-        ServerErrorMessage said = failure instanceof PSQLException known ? known.getServerErrorMessage() : null;
-        return String.valueOf(said == null ? failure.getMessage() : said.getMessage());
+        ServerErrorMessage serverMessage =
+                failure instanceof PSQLException known ? known.getServerErrorMessage() : null;
+        return String.valueOf(serverMessage == null ? failure.getMessage() : serverMessage.getMessage());
     }
 }

@@ -168,9 +168,7 @@ final class RelationDecoder {
         return target;
     }
 
-    @SuppressWarnings(
-            "ReferenceEquality") // Identity suffices and is fast: the definition and the selection are replaced only
-    // when they change.
+    @SuppressWarnings("ReferenceEquality") // Runs per row; definition and choice are replaced only on a change.
     private boolean isCurrent(Target target) {
         TableState state = store.state().table(target.name());
         return state.definition() == target.state().definition()

@@ -7,22 +7,28 @@ import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Tells whether the clock may have leapt far ahead, which would make young values look old. A ledger cannot tell such a
- * leap from a long pause. So the background erasure waits for a day after either, and the clock can be corrected.
+ * Detects that the wall clock may have jumped far ahead, which would make recent values look old enough to erase. In
+ * the ledger, such a jump looks the same as a long period without writes. So background erasure pauses for a day after
+ * either, which gives an operator time to correct the clock.
  *
- * <p>Threading: one thread.
+ * <p>Threading: not thread-safe.
  */
 final class ClockJumpDetector {
     private static final long DAY = TimeUnit.DAYS.toMicros(1);
 
-    /** A shorter time between two blocks is not suspicious. */
+    /**
+     * The gap between the timestamps of two consecutive blocks, in microseconds, above which a clock jump is suspected.
+     */
     private static final long GAP = 7 * DAY;
 
     private final Environment.Clock clock;
     private final ReadViewFactory views;
     private final BlockInfoCache blocks;
 
-    /** A time of the clock, and the monotonic time then. The two have kept pace since. */
+    /**
+     * A wall-clock reading in microseconds, taken together with the monotonic reading {@link #steadyNanos}. The two
+     * clocks have stayed within a day of each other since.
+     */
     private long steadyMicros;
 
     private long steadyNanos;
@@ -36,15 +42,17 @@ final class ClockJumpDetector {
     }
 
     /**
-     * Whether a gap in the ledger's times has ended within the last day, or still lasts; unless this process saw that
-     * day pass.
+     * Returns whether a suspicious gap between block timestamps ended within the last day, or still lasts. Returns
+     * false once this process has seen a whole day pass on the monotonic clock without a jump.
+     *
+     * @param now the wall-clock time, in microseconds since the epoch
      */
     boolean isRecent(long now) throws IOException {
-        long watched = TimeUnit.NANOSECONDS.toMicros(clock.nanos() - steadyNanos);
-        if (Math.abs(now - steadyMicros - watched) > DAY) {
+        long elapsedMicros = TimeUnit.NANOSECONDS.toMicros(clock.nanos() - steadyNanos);
+        if (Math.abs(now - steadyMicros - elapsedMicros) > DAY) {
             steadyMicros = now;
             steadyNanos = clock.nanos();
-        } else if (watched >= DAY) {
+        } else if (elapsedMicros >= DAY) {
             return false;
         }
         if (blocks.at(0).timestamp() > now - DAY) {

@@ -8,14 +8,17 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Batches of erasures that follow each other at once, and are carried out in one step. So each file of an index of
- * fields is rewritten once for all of them. Open the group before the first batch is committed, and keep it open no
- * longer than needed, because other erasures wait too.
+ * Groups consecutive batches of erasures, so that {@code ErasureExecutor} physically erases them in one step. Each file
+ * of a secondary index is then rewritten once for all of them. Open the group before committing the first batch, and
+ * close it promptly, because it delays other erasures too.
  *
- * <p>Threading: one thread.
+ * <p>Threading: not thread-safe.
  */
 final class ErasureGroup implements AutoCloseable {
-    /** The room that a full group leaves in its step, for its last batch and for the erasures of others. */
+    /**
+     * The number of erasures that a full group leaves free in the executor's step, for its own last batch and for other
+     * callers.
+     */
     private static final int SPARE = 1000;
 
     private final ErasureQueue queue;
@@ -28,14 +31,17 @@ final class ErasureGroup implements AutoCloseable {
         queue.beginGathering();
     }
 
-    /** Adds a committed batch. Its entries that are no erasures do no harm. */
+    /** Adds a committed batch. It may also contain entries that are not erasures. */
     void add(Commit batch) {
         assert open;
         batches.add(batch);
         entries += batch.entries();
     }
 
-    /** Whether further batches belong to another group, because they might not fit into the step. */
+    /**
+     * Returns whether further batches should go into a new group, because they might not fit into one step of the
+     * executor.
+     */
     boolean isFull() {
         return entries >= ErasureQueue.STEP_MAX - SPARE;
     }
@@ -43,7 +49,7 @@ final class ErasureGroup implements AutoCloseable {
     /**
      * Closes the group, and waits until its values are overwritten.
      *
-     * @throws IOException as {@link ErasureQueue#await}
+     * @throws IOException if a value could not be overwritten yet
      */
     void await() throws IOException {
         close();
@@ -54,7 +60,7 @@ final class ErasureGroup implements AutoCloseable {
         }
     }
 
-    /** Lets the step begin, and does not wait for it. */
+    /** Allows the group's values to be overwritten, without waiting for that. */
     @Override
     public void close() {
         if (open) {

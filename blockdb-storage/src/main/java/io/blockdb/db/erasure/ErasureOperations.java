@@ -38,20 +38,20 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a caller can do about erasures: check one before it is ordered, list them, and find and delete other copies of
- * erased values.
+ * The erasure operations that callers request: validating and committing an erasure, waiting for it, listing erasures,
+ * and finding and deleting other copies of erased values.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class ErasureOperations {
-    /** Quarantined files that contain bytes of a segment. */
+    /** Matches the names of quarantined files that contain ledger segment data. */
     private static final Pattern SEGMENT_BYTES = Pattern.compile(".*[0-9]{10}\\.seg.*");
 
-    /** Files that an interrupted repair left beside a segment. */
+    /** Matches the names of files that an interrupted repair left beside a segment. */
     private static final Pattern LEFT_OVER = Pattern.compile("[0-9]{10}\\.seg\\..+");
 
-    /** An erasure names its key and its reason. So many always fit into one batch. */
-    private static final int AT_ONCE = 40;
+    /** The number of erasures committed in one batch. Each contains a key and a reason, and this many always fit. */
+    private static final int ERASURES_PER_BATCH = 40;
 
     private static final int PAGE_REVISIONS = 1_000;
     private static final int PAGE_ERASURES = 1_000;
@@ -70,63 +70,70 @@ public final class ErasureOperations {
     }
 
     /**
-     * Refuses an erasure unless the entry belongs to the given key. Naming the entry twice, by sequence and by key,
-     * guards against typing errors.
+     * Rejects an erasure unless the entry with this sequence belongs to the given table and key. Identifying the entry
+     * twice guards against typing errors.
      */
     private void check(TableName table, byte[] key, long sequence) throws IOException {
         requireClientTable(table);
         long entries = state.published().entries();
         if (sequence < 0 || sequence >= entries) {
-            throw refuse("there is no entry with sequence " + sequence + ": the newest has " + (entries - 1));
+            throw notErasable("there is no entry with sequence " + sequence + ": the newest has " + (entries - 1));
         }
         EntryLeaf leaf = leaf(lastBlock.of(sequence), sequence);
         if (!leaf.table().equals(table)) {
-            throw refuse("the entry with sequence " + sequence + " belongs to table '" + leaf.table()
+            throw notErasable("the entry with sequence " + sequence + " belongs to table '" + leaf.table()
                     + "', not to table '" + table + "'; nothing was erased");
         }
         if (!Arrays.equals(leaf.key(), key)) {
-            throw refuse("the entry with sequence " + sequence + " belongs to another key of table '" + table
+            throw notErasable("the entry with sequence " + sequence + " belongs to another key of table '" + table
                     + "'; nothing was erased");
         }
     }
 
     static void requireClientTable(TableName table) {
         if (table.isSystem()) {
-            throw refuse(
+            throw notErasable(
                     "table '" + table + "' is BlockDB's own; its values are erased when they are replaced or revoked");
         }
     }
 
-    /** Records the erasure of some entries as one batch. */
+    /** Commits the erasure of some entries to the ledger, as one batch. */
     public interface Recorder {
         Commit erase(List<Long> sequences) throws IOException;
     }
 
-    /** As {@code BlockDb.erase}. */
+    /**
+     * Commits the erasure of one entry's value, and returns without waiting for it to be overwritten. In a Redis table,
+     * it also erases the revisions that repeat the value with a different expiry, and waits for those.
+     */
     public Commit erase(Supplier<ReadView> views, TableName table, byte[] key, long sequence, Recorder recorder)
             throws IOException {
         check(table, key, sequence);
         byte[] value = copiedValue(views.get(), table, key, sequence);
         Copies copies = () -> value == null ? List.of() : copies(views.get(), table, key, sequence, value);
         requireUnprotected(views.get(), table, key, sequence, copies.left());
-        // The copies go first, so a repetition after a crash still knows the value. Others may be written meanwhile.
+        // Erase the copies first, so that a retry after a crash can still read the value to find them. Repeat
+        // afterwards, for copies written in the meantime.
         eraseAll(copies, recorder);
         Commit erasure = recorder.erase(List.of(sequence));
         eraseAll(copies, recorder);
         return erasure;
     }
 
-    /** A value and its copies take several batches. So the youngest is checked first, and a refusal erases none. */
+    /**
+     * Fails if a legal hold or retention rule protects the newest of a value and its copies. They are erased in several
+     * batches, so checking in advance avoids a partial erasure.
+     */
     private void requireUnprotected(ReadView view, TableName table, byte[] key, long sequence, List<Long> copies)
             throws IOException {
         if (copies.isEmpty()) {
             return;
         }
         long youngest = Math.max(sequence, Collections.max(copies));
-        String obstacle = RetentionReader.protection(view, table)
+        String blockingReason = RetentionReader.protection(view, table)
                 .blockingReason(key, lastBlock.of(youngest).header().timestamp(), view.timeMicros());
-        if (obstacle != null) {
-            throw ErasureProtection.refusal(0, youngest, obstacle);
+        if (blockingReason != null) {
+            throw ErasureProtection.refusal(0, youngest, blockingReason);
         }
     }
 
@@ -137,8 +144,8 @@ public final class ErasureOperations {
     private void eraseAll(Copies copies, Recorder recorder) throws IOException {
         for (List<Long> left = copies.left(); !left.isEmpty(); left = copies.left()) {
             List<Commit> erasures = new ArrayList<>();
-            for (int from = 0; from < left.size(); from += AT_ONCE) {
-                erasures.add(recorder.erase(left.subList(from, Math.min(left.size(), from + AT_ONCE))));
+            for (int from = 0; from < left.size(); from += ERASURES_PER_BATCH) {
+                erasures.add(recorder.erase(left.subList(from, Math.min(left.size(), from + ERASURES_PER_BATCH))));
             }
             for (Commit erasure : erasures) {
                 await(erasure);
@@ -146,7 +153,7 @@ public final class ErasureOperations {
         }
     }
 
-    /** As {@code BlockDb.awaitErased}. */
+    /** Waits until the values of all erasures in a commit are overwritten in this node's ledger. */
     public void await(Commit erasure) throws IOException {
         for (int i = 0; i < erasure.entries(); i++) {
             state.index().erasures().await(erasure.sequence() + i);
@@ -154,8 +161,8 @@ public final class ErasureOperations {
     }
 
     /**
-     * The value of an entry if it can be erased, and a change of its expiry over the Redis protocol may have copied it;
-     * else null.
+     * Returns an entry's value if it is erasable and in a Redis table, where changing the expiry copies the value to a
+     * new revision. Otherwise returns null.
      */
     private byte @Nullable [] copiedValue(ReadView view, TableName table, byte[] key, long sequence)
             throws IOException {
@@ -167,8 +174,8 @@ public final class ErasureOperations {
     }
 
     /**
-     * The copies of a value that can still be erased. A revision is a copy of the one before it if both have the same
-     * value, and one of them expires.
+     * Returns the sequences of the not yet erased copies of a value among its key's revisions. A revision counts as a
+     * copy of its predecessor if both have the same value, and at least one has an expiry.
      */
     private List<Long> copies(ReadView view, TableName table, byte[] key, long sequence, byte[] value)
             throws IOException {
@@ -198,7 +205,7 @@ public final class ErasureOperations {
         return run;
     }
 
-    private static RefusedException refuse(String message) {
+    private static RefusedException notErasable(String message) {
         return new RefusedException(Reason.NOT_ERASABLE, List.of(0), message);
     }
 
@@ -206,7 +213,9 @@ public final class ErasureOperations {
         return block.leaf((int) (sequence - block.header().firstSequence()));
     }
 
-    /** Passes every erasure that a view sees to a visitor, ordered by the sequence of the erased entry. */
+    /**
+     * Passes every erasure that is visible in a snapshot to the visitor, ordered by the sequence of the erased entry.
+     */
     public void list(ReadView view, boolean pendingOnly, Erasure.Visitor visitor) throws IOException {
         for (long from = 0; from >= 0; ) {
             ErasurePage page = page(view, pendingOnly, Long.MAX_VALUE, from, PAGE_ERASURES);
@@ -218,18 +227,24 @@ public final class ErasureOperations {
         view.checkComplete();
     }
 
-    /** As {@code BlockDb.erasurePage}, but does not check that the ledger is complete. */
+    /**
+     * Returns one page of erasures, ordered by the sequence of the erased entry. It does not check whether corruption
+     * hides the end of the ledger.
+     *
+     * @param pendingFrom entries of {@code _erasures} from this sequence on also count as pending
+     * @param from the lowest erased sequence to include
+     */
     public ErasurePage page(ReadView view, boolean pendingOnly, long pendingFrom, long from, int countMax)
             throws IOException {
         state.index().checkReadable();
         ErasureQueue queue = state.index().erasures();
-        // Pending erasures are recent, so their list need not read the SSTables of the past.
+        // Pending erasures are recent, so listing them can skip older SSTables.
         long since = pendingOnly ? Math.min(pendingFrom, queue.doneThrough(view.entries())) : 0;
         List<Erasure> erasures = new ArrayList<>();
         long bytes = 0;
         try (EntryCursor cursor = state.index().cursorSince(SystemTables.ERASURES, since)) {
-            boolean there = cursor.seek(SystemTables.erasureKey(from), Long.MAX_VALUE);
-            for (; there; there = cursor.next()) {
+            boolean valid = cursor.seek(SystemTables.erasureKey(from), Long.MAX_VALUE);
+            for (; valid; valid = cursor.next()) {
                 long sequence = cursor.sequence();
                 boolean pending = sequence >= since && (sequence >= pendingFrom || queue.isPending(sequence));
                 if (sequence >= view.entries() || (pendingOnly && !pending)) {
@@ -267,9 +282,11 @@ public final class ErasureOperations {
     }
 
     /**
-     * Where copies of a value may remain. The entry must exist.
+     * Returns where copies of an entry's value may remain, such as in backups and quarantined files. The entry must
+     * exist.
      *
-     * @param firstCopy the first entry that has the value
+     * @param firstCopy the sequence of the earliest entry that contains the value. With shards, that may be its
+     *     prepared write
      */
     public ErasureCopies copiesOf(ReadView view, long sequence, long firstCopy) throws IOException {
         EntryLeaf leaf = leaf(lastBlock.of(sequence), sequence);
@@ -298,7 +315,10 @@ public final class ErasureOperations {
         return List.copyOf(found);
     }
 
-    /** A member that gives up its history moves all shards into the quarantine of shard 0. */
+    /**
+     * Adds this shard's segment files from abandoned histories. A member that abandons its history moves all its shards
+     * into the quarantine directory of shard 0.
+     */
     private void findInAbandonedHistories(List<Path> found) throws IOException {
         Path own = directory.root().toAbsolutePath().normalize();
         Path shards = own.getParent();

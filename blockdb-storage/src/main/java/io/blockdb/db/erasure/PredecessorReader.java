@@ -15,25 +15,31 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Reads which ledgers a database continues. Each is recorded in {@code _holds}, as a released hold whose reason is the
- * ledger's last checkpoint. Only an admin writes to that table, auditors read it, and its entries cannot be erased.
+ * Reads the records of the earlier ledgers that a database continues (its predecessors), so that an admin can be
+ * reminded to repeat erasures and legal holds there.
+ *
+ * <p>Each predecessor is recorded in {@code _holds}, as a released hold whose reason is that ledger's last checkpoint.
+ * That table suits because only admins write to it, auditors read it, and its entries cannot be erased.
  */
 public final class PredecessorReader {
     private static final String PREFIX = "continues-";
 
     private PredecessorReader() {}
 
-    /** The name of a checkpoint's record. */
+    /** Returns the name of the hold that records the checkpoint's ledger as a predecessor. */
     public static String name(Checkpoint checkpoint) {
         return PREFIX + checkpoint.origin().ledgerId();
     }
 
-    /** The keys of {@code _holds} that may be such records. */
+    /** Returns the key range of {@code _holds} that may contain predecessor records. */
     public static KeyRange keys() {
         return KeyRange.prefix(PREFIX.getBytes(UTF_8));
     }
 
-    /** The checkpoint in an entry of {@code _holds}. Empty for an ordinary hold with a similar name. */
+    /**
+     * Returns the predecessor's checkpoint from an entry of {@code _holds}. The result is empty for an ordinary hold
+     * with a similar name.
+     */
     public static Optional<Checkpoint> parse(byte[] key, byte[] value) throws IOException {
         HoldsTable.Entry hold = HoldsTable.parse(key, value);
         try {
@@ -45,9 +51,10 @@ public final class PredecessorReader {
     }
 
     /**
-     * Tells an admin that the previous database needs the same change. Empty if there is none.
+     * Returns a message that reminds an admin to repeat an operation in the predecessor databases; empty if there are
+     * none.
      *
-     * @param what such as {@code erasure}
+     * @param what the name of the operation, such as {@code erasure}
      */
     public static Optional<String> reminder(List<Checkpoint> previous, String what) {
         return previous.stream()
@@ -59,7 +66,8 @@ public final class PredecessorReader {
     }
 
     /**
-     * As {@link #reminder(List, String)} for the records that a view sees. It never fails, so that the change does not.
+     * Returns the reminder for the predecessors that are recorded in a snapshot; empty if there are none. A read error
+     * becomes part of the message, so that it cannot fail the operation.
      */
     public static Optional<String> reminder(ReadView view, String what) {
         List<Checkpoint> previous = new ArrayList<>();
@@ -73,7 +81,7 @@ public final class PredecessorReader {
         return reminder(previous, what);
     }
 
-    /** Stands in for the reminder if the records cannot be read. */
+    /** Returns the message that replaces the reminder when the predecessor records cannot be read. */
     public static String doubt(String what, String failure) {
         return "if this database continues another one, " + advice(what) + ". That could not be looked up: " + failure;
     }

@@ -19,19 +19,22 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the entries of other keys to or from which {@code RENAME} has moved a value. No release records that command.
- * But it writes one batch, which ends the value at one key and puts it at another. So the search goes from batch to
- * batch, in both directions.
+ * Finds the entries of other keys to or from which the Redis command {@code RENAME} has moved a value. The ledger does
+ * not record the command, but it appears as one batch that deletes or replaces the value at one key and puts it at
+ * another. The search follows such batches breadth-first, both forwards and backwards in time.
  *
- * <p>It follows values, and not keys. Otherwise a temporary key would connect all records that were renamed from it. It
- * reads a bounded amount, and cannot see a {@code COPY}, whose batch does not touch the source.
+ * <p>It follows values rather than keys, because otherwise a temporary key would connect all records that were renamed
+ * from it. It reads a bounded number of bytes, and cannot detect a {@code COPY}, whose batch does not touch the source
+ * key.
  *
- * <p>Threading: one thread. One object makes one search.
+ * <p>Threading: not thread-safe. Each instance performs one search.
  */
 final class RenameSearch {
     private static final long BYTES_MAX = 64 << 20;
 
-    /** What a lookup counts against {@link #BYTES_MAX}, beside its value. */
+    /**
+     * The fixed cost of one index lookup, which counts against {@link #BYTES_MAX} in addition to the value's length.
+     */
     private static final int LOOKUP_BYTES = 4 << 10;
 
     private final ReadView view;
@@ -54,9 +57,9 @@ final class RenameSearch {
     }
 
     /**
-     * Follows the values of the key between two sequences, which are both included. The newest goes first.
+     * Traces the key's values from sequence {@code first} to {@code last}, inclusive, starting with the newest.
      *
-     * @return the keys of the other entries that still have one of the values, by sequence
+     * @return by sequence, the keys of the entries under other keys that still contain one of the values
      */
     SortedMap<Long, byte[]> from(long first, long last) throws IOException {
         Revision own = upTo(key, last);
@@ -82,13 +85,16 @@ final class RenameSearch {
         }
     }
 
-    /** The value came from what its batch has replaced, and went to the batch that has replaced it. */
+    /**
+     * Enqueues the neighbours of one put. Its value may have come from a revision that its batch replaced, and may have
+     * gone to a put in the batch that replaced it.
+     */
     private void visit(long sequence) throws IOException {
         byte[] holder = leaf(sequence).key();
         Revision put = upTo(holder, sequence);
         for (Write source : batchOf(sequence)) {
             Revision replaced = hasBudget() ? upTo(source.key, source.sequence - 1) : null;
-            if (replaced != null && put != null && carries(replaced, source.isDelete, put)) {
+            if (replaced != null && put != null && mayHaveMoved(replaced, source.isDelete, put)) {
                 add(replaced);
             }
         }
@@ -98,20 +104,21 @@ final class RenameSearch {
         }
         for (Write target : batchOf(next.sequence())) {
             Revision written = hasBudget() && !target.isDelete ? upTo(target.key, target.sequence) : null;
-            if (written != null && carries(put, next.state() == Revision.State.DELETED, written)) {
+            if (written != null && mayHaveMoved(put, next.state() == Revision.State.DELETED, written)) {
                 add(written);
             }
         }
     }
 
     /**
-     * Whether a put may have got its value from a revision that its batch has replaced. Batches often overwrite many
-     * unrelated keys, so then only equal values count. Otherwise {@code APPEND} may have extended the value. The length
-     * stands in for an erased value only after a delete, or a change of the expiry.
+     * Returns whether the put {@code to} may have received its value from the revision {@code from}, which its batch
+     * replaced. If the source was deleted or has the same key, its value need only be a prefix, because of
+     * {@code APPEND}. Otherwise the values must be equal, since batches often overwrite unrelated keys. If a value is
+     * erased, equal lengths count instead, but only after a delete or a change of the expiry.
      *
-     * @param deleted whether the batch has deleted the key of that revision
+     * @param deleted whether the batch deleted the key of {@code from}
      */
-    private boolean carries(Revision from, boolean deleted, Revision to) throws IOException {
+    private boolean mayHaveMoved(Revision from, boolean deleted, Revision to) throws IOException {
         if (from.state() == Revision.State.DELETED) {
             return false;
         }
@@ -128,7 +135,7 @@ final class RenameSearch {
         return old.length > 0 && Arrays.equals(old, 0, old.length, fresh, 0, compared);
     }
 
-    /** The newest revision of a key that is not after a sequence. */
+    /** Returns a key's newest revision at or before a sequence, or null. */
     private @Nullable Revision upTo(byte[] of, long sequence) throws IOException {
         return only(view.reversedHistory(table, of, sequence, 1, 0).revisions());
     }
@@ -140,7 +147,7 @@ final class RenameSearch {
         return revision;
     }
 
-    /** The writes to the table in the batch of an entry, including that one. */
+    /** Returns the writes to this table in the batch that contains an entry, including that entry. */
     private List<Write> batchOf(long sequence) throws IOException {
         LedgerBlock block = blockOf(sequence);
         long first = block.header().firstSequence();

@@ -21,22 +21,22 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Collectors;
 
-/** Reads the retention rules and the holds that a view sees. */
+/** Reads the retention rules and legal holds from a snapshot. */
 public final class RetentionReader {
     private RetentionReader() {}
 
-    /** As {@code Retention.rule}. */
+    /** Returns a table's retention rule; {@link RetentionRule#NONE} if it has none. */
     public static RetentionRule rule(ReadView view, TableName table) throws IOException {
         return RetentionTable.parse(view.get(SystemTables.RETENTION, RetentionTable.key(table)));
     }
 
-    /** As {@code Retention.holds}. */
+    /** Returns the legal holds that are in effect, sorted by name. */
     public static List<Hold> holds(ReadView view) throws IOException {
         List<Hold> holds = new ArrayList<>();
         LastBlockCache blocks = new LastBlockCache(view.state().ledger());
-        for (Map.Entry<Long, HoldsTable.Entry> standing : activeHolds(view).entrySet()) {
-            long sequence = standing.getKey();
-            HoldsTable.Entry hold = standing.getValue();
+        for (Map.Entry<Long, HoldsTable.Entry> active : activeHolds(view).entrySet()) {
+            long sequence = active.getKey();
+            HoldsTable.Entry hold = active.getValue();
             LedgerBlock block = blocks.of(sequence);
             String author = block.leaf((int) (sequence - block.header().firstSequence()))
                     .author();
@@ -52,7 +52,7 @@ public final class RetentionReader {
         return holds;
     }
 
-    /** The holds that stand, by their sequences, in the order of their names. */
+    /** Returns the legal holds that are in effect, keyed by the sequence of their entry. They iterate in name order. */
     private static Map<Long, HoldsTable.Entry> activeHolds(ReadView view) throws IOException {
         Map<Long, HoldsTable.Entry> holds = new LinkedHashMap<>();
         try (KeyCursor cursor = view.cursor(SystemTables.HOLDS, KeyRange.all())) {
@@ -66,17 +66,20 @@ public final class RetentionReader {
         return holds;
     }
 
-    /** The holds that stand, by their tables. */
+    /** Returns the legal holds that are in effect, grouped by table. */
     static Map<TableName, List<HoldsTable.Entry>> holdsByTable(ReadView view) throws IOException {
         return activeHolds(view).values().stream().collect(Collectors.groupingBy(HoldsTable.Entry::table));
     }
 
-    /** What protects the values of a table. */
+    /** Returns the retention rule and legal holds that protect a table's values from erasure. */
     public static ErasureProtection protection(ReadView view, TableName table) throws IOException {
         return new ErasureProtection(table, rule(view, table), activeHolds(view).values());
     }
 
-    /** Whether an entry at or after a sequence releases a hold of a table. Its name may be in use again. */
+    /**
+     * Returns whether any legal hold on a table was released at or after a sequence. It reads each hold's history,
+     * because the name may have been reused since.
+     */
     public static boolean isReleasedSince(ReadView view, TableName table, long sequence) throws IOException {
         try (KeyCursor cursor = view.cursor(SystemTables.HOLDS, KeyRange.all())) {
             while (cursor.next()) {

@@ -49,63 +49,82 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Erases the values that are older than the rule of their table allows. It only proposes: apply refuses a batch if a
- * hold or another rule has come meanwhile. In a cluster the leader does it. All tables that may have due values read
- * the ledger in one scan ({@link Sweeps}), and their values are overwritten together.
+ * Enforces {@code erase_after}: finds the values that are older than their table's retention rule allows, and commits
+ * their erasures. In a cluster, only the leader does this in the background. The apply step has the last word, and
+ * rejects a batch if a legal hold or a new rule has arrived in the meantime.
  *
- * <p>Threading: any thread. Its duty starts when the ledger has the level for retention.
+ * <p>All tables that may have due values share one scan of the ledger ({@link Sweeps}), and their values are
+ * overwritten together.
+ *
+ * <p>Threading: thread-safe. The background task starts when the ledger reaches the feature version for retention.
  */
 public final class RetentionSweeper {
     private static final Logger LOG = LoggerFactory.getLogger(RetentionSweeper.class);
 
-    /** Without the background erasure, a job that runs once a day is still in time. */
+    /**
+     * How long a value may be overdue before health reports complain, if background erasure is off. It leaves time for
+     * a daily job.
+     */
     private static final Duration OVERDUE_WHILE_OFF = Duration.ofDays(2);
 
     /**
-     * What this many rounds of {@link Sweeps#read} have found is committed before the next ones. Apply looks up each
-     * value's entry, table by table, and its cache still holds that much of the ledger.
+     * The number of rounds of {@link Sweeps#read} after which the values found so far are committed. The apply step
+     * looks up each value's entry, table by table, and this much of the ledger is still in its cache.
      */
     private static final int COMMITTED_ROUNDS = 4;
 
-    /** After this many rounds, the work goes on in a new view. */
+    /** The maximum number of scan rounds in one snapshot. The work then continues in a new snapshot. */
     private static final int ROUNDS_MAX = 256;
 
-    /** A report must be quick, except in a database that is open read-only. There it may be the only one. */
+    /**
+     * The maximum number of scan rounds for a health report, which must be quick. A read-only database scans up to
+     * {@link #ROUNDS_MAX} instead, because its first report may be the only one.
+     */
     private static final int REPORT_ROUNDS_MAX = 2;
 
-    /** A table rests for a hundredth of its period, up to this. In a cluster, each erasure purges the Raft log. */
-    private static final Duration REST_MAX = Duration.ofMinutes(1);
+    /**
+     * The longest pause between two sweeps of a table, which is otherwise a hundredth of its retention period. Pausing
+     * batches the erasures, each of which purges the Raft log in a cluster.
+     */
+    private static final Duration SWEEP_PAUSE_MAX = Duration.ofMinutes(1);
 
-    /** A block that is less far ahead of the clock delays an erasure no more than a rest does. */
-    private static final long AHEAD_MICROS_MAX = TimeUnit.MICROSECONDS.convert(REST_MAX);
+    /**
+     * How far block timestamps may be ahead of the clock, in microseconds, before that is reported. Less than this
+     * delays an erasure no more than the pause between sweeps does.
+     */
+    private static final long AHEAD_MICROS_MAX = TimeUnit.MICROSECONDS.convert(SWEEP_PAUSE_MAX);
 
-    /** Less than members and clients wait for an answer. */
+    /** The time limit for {@link #countDue}. It is shorter than the request timeouts of members and clients. */
     private static final Duration COUNT_TIME_MAX = Duration.ofSeconds(15);
 
-    /** How often {@link #eraseDue} finds a batch again that others have overtaken. */
+    /**
+     * The number of rejected attempts without progress after which {@link #eraseDue} gives up. A batch is rejected if a
+     * concurrent change has invalidated it.
+     */
     private static final int ATTEMPTS_MAX = 100;
 
-    /** Commits the erasures of some values and their progress as one batch. */
+    /** Commits the erasures of some values, together with the sweep's progress, as one batch. */
     @FunctionalInterface
     public interface Recorder {
         Commit erase(List<Long> sequences, String reason, Operation.Sweep progress) throws IOException;
     }
 
-    /** A rule that erases, with the sequence of its entry. */
+    /** A table's retention rule with an {@code erase_after} period, and the sequence of the rule's entry. */
     private record Task(TableName table, RetentionRule rule, long sequence) {
         Duration period() {
             return rule.eraseAfter();
         }
     }
 
-    /** The rules that erase, after a number of entries. */
+    /** All {@code erase_after} rules, as of a ledger with this many entries. */
     private record Tasks(long entries, List<Task> all) {}
 
     /**
-     * The result of erasing in one view.
+     * The result of erasing the due values in one snapshot.
      *
-     * @param done the tasks that have nothing more to erase in it
-     * @param refusal the last one of a batch that somebody else has overtaken, or null
+     * @param values the number of values erased
+     * @param done the tasks that have nothing more to erase in that snapshot
+     * @param refusal the last rejection of a batch that a concurrent change had invalidated, or null
      */
     private record Erased(
             long values,
@@ -120,17 +139,17 @@ public final class RetentionSweeper {
     private final Breaks breaks;
     private final List<Supplier<@Nullable String>> pauses = new CopyOnWriteArrayList<>();
     private final SpaceReclaimer reclaimer;
-    private final ClockJumpDetector leap;
+    private final ClockJumpDetector clockJumps;
     private final Map<TableName, TableSweep.Position> positions = new ConcurrentHashMap<>();
     private final Duty duty;
     private final int reportRoundsMax;
     private final boolean readOnly;
     private volatile @Nullable Tasks listed;
 
-    /** The monotonic time at which each task was done. Only for {@link #round}. */
+    /** When each task last completed a sweep, in monotonic nanoseconds. Used only by {@link #round}. */
     private final Map<Task, Long> doneAt = new HashMap<>();
 
-    /** Null while the background erasure is off. */
+    /** The replication that says whether this member leads; null while background erasure is off. */
     private volatile @Nullable Replication replication;
 
     public RetentionSweeper(
@@ -149,19 +168,19 @@ public final class RetentionSweeper {
         this.breaks = breaks;
         this.readOnly = options.readOnly();
         this.pauses.add(options.erasurePause());
-        this.leap = new ClockJumpDetector(clock, views, infos);
+        this.clockJumps = new ClockJumpDetector(clock, views, infos);
         this.reportRoundsMax = options.readOnly() ? ROUNDS_MAX : REPORT_ROUNDS_MAX;
         this.duty = state.duties()
                 .add(new Duty("retention", "erasing old values", this::round)
                         .every(Duration.ofSeconds(1))
                         .overdueAfter(Duration.ofHours(1))
                         .behind("seconds", () -> overdueSeconds(reportRoundsMax))
-                        .check(State.OVERDUE, this::neglect)
+                        .check(State.OVERDUE, this::overdueWarning)
                         .check(State.PAUSED, this::reportedPause)
-                        .check(State.PAUSED, this::postponement));
+                        .check(State.PAUSED, this::postponementWarning));
     }
 
-    /** Works in the background from now on, whenever this member leads. */
+    /** Enables background erasure, which runs whenever this member is the leader. */
     public void start(Replication members) {
         replication = members;
         state.onLevel(this::startIfNeeded);
@@ -174,7 +193,10 @@ public final class RetentionSweeper {
         }
     }
 
-    /** Erases a part of what is due, except in the tables whose sweep is pausing. */
+    /**
+     * Runs one round of the background task: erases a bounded number of due values, skipping the tables that were swept
+     * recently.
+     */
     private StepResult round() throws IOException {
         if (!Objects.requireNonNull(replication).leads()) {
             return StepResult.STANDBY;
@@ -182,14 +204,15 @@ public final class RetentionSweeper {
         ReadView view = views.now();
         List<Task> tasks = tasks(view);
         doneAt.keySet().retainAll(new HashSet<>(tasks));
-        if (pause() != null) {
-            return StepResult.STANDBY; // Every member reports the reason, and only while it lasts.
+        if (pauseReason() != null) {
+            return StepResult
+                    .STANDBY; // Every member reports the reason through reportedPause(), and only while it lasts.
         }
-        String doubt = clock.doubt();
-        if (doubt != null && !tasks.isEmpty()) {
-            return StepResult.paused(doubt);
+        String clockProblem = clock.doubt();
+        if (clockProblem != null && !tasks.isEmpty()) {
+            return StepResult.paused(clockProblem);
         }
-        if (!tasks.isEmpty() && leap.isRecent(view.timeMicros())) {
+        if (!tasks.isEmpty() && clockJumps.isRecent(view.timeMicros())) {
             long overdue = overdueSeconds(REPORT_ROUNDS_MAX);
             return overdue <= 0
                     ? StepResult.moreIf(overdue < 0)
@@ -199,7 +222,8 @@ public final class RetentionSweeper {
                                     + " after the next write. Without a cluster, you can also stop the server and run 'erase"
                                     + " --due'");
         }
-        Erased erased = erase(view, tasks.stream().filter(task -> !rests(task)).toList(), true);
+        Erased erased = erase(
+                view, tasks.stream().filter(task -> !wasSweptRecently(task)).toList(), true);
         if (erased.refusal != null) {
             LOG.debug("the values of a refused batch are found again", erased.refusal);
         }
@@ -207,16 +231,19 @@ public final class RetentionSweeper {
         return StepResult.moreIf(erased.sweeps.moreOrThrow());
     }
 
-    /** As {@code Retention.pauseWhile}. */
+    /**
+     * Adds a condition that pauses background erasure. The supplier returns null to allow erasure, or else the reason,
+     * which is reported unless it is empty. Health checks call it too, so it must be quick.
+     */
     public void pauseWhile(Supplier<@Nullable String> reason) {
         pauses.add(reason);
     }
 
     /**
-     * Why nothing may be erased in the background now. Null if it may, or if no rule erases anyway. Empty for a usual
-     * pause.
+     * Returns why background erasure is paused; empty for a routine pause, which is not reported. Returns null if it is
+     * not paused, or if no table has an {@code erase_after} rule.
      */
-    private @Nullable String pause() throws IOException {
+    private @Nullable String pauseReason() throws IOException {
         if (state.level() < RetentionTable.LEVEL || tasks(views.now()).isEmpty()) {
             return null;
         }
@@ -232,8 +259,8 @@ public final class RetentionSweeper {
 
     private @Nullable String reportedPause() {
         try {
-            // A read-only process, such as doctor, reports what the server of the directory would do.
-            String reason = replication == null && !readOnly ? null : pause();
+            // A read-only process, such as the doctor command, reports what a server would do with this directory.
+            String reason = replication == null && !readOnly ? null : pauseReason();
             return reason == null || reason.isEmpty() ? null : reason;
         } catch (IOException | IllegalStateException e) {
             LOG.debug("it is not known whether erasing is paused", e);
@@ -241,13 +268,13 @@ public final class RetentionSweeper {
         }
     }
 
-    private boolean rests(Task task) {
+    private boolean wasSweptRecently(Task task) {
         Long done = doneAt.get(task);
-        Duration rest = Collections.min(List.of(task.period().dividedBy(100), REST_MAX));
+        Duration rest = Collections.min(List.of(task.period().dividedBy(100), SWEEP_PAUSE_MAX));
         return done != null && clock.nanos() - done < rest.toNanos();
     }
 
-    /** Begins a sweep for each of some tasks that may have due values. */
+    /** Creates a sweep for each of the tasks whose table may have due values. */
     private Map<Task, TableSweep> begin(ReadView view, List<Task> tasks, boolean stopsAtDue) throws IOException {
         Map<Task, TableSweep> sweeps = new LinkedHashMap<>();
         Map<TableName, List<HoldsTable.Entry>> holds = null;
@@ -264,8 +291,9 @@ public final class RetentionSweeper {
     }
 
     /**
-     * Erases due values of some tasks, at most about as many as one step overwrites, and waits for that step. Two
-     * threads may do that at once. Then a batch of one is refused, and each progress that they leave is true.
+     * Erases the tasks' due values, up to about one step of the executor, and waits until they are overwritten. Two
+     * threads may call this concurrently. One of them may then have a batch rejected, and the progress that either
+     * records is still valid.
      */
     private Erased erase(ReadView view, List<Task> tasks, boolean inBackground) throws IOException {
         Map<Task, TableSweep> accepted = begin(view, tasks, false);
@@ -278,7 +306,7 @@ public final class RetentionSweeper {
         try (ErasureGroup group = new ErasureGroup(state)) {
             for (int round = 0; round < ROUNDS_MAX && sweeps.hasMore() && !group.isFull(); round += COMMITTED_ROUNDS) {
                 sweeps.read(COMMITTED_ROUNDS);
-                if (inBackground && pause() != null) {
+                if (inBackground && pauseReason() != null) {
                     accepted.clear();
                     break;
                 }
@@ -290,8 +318,8 @@ public final class RetentionSweeper {
                             values += batch.sequences().size();
                         }
                         positions.put(task.table, sweep.position());
-                    } catch (RefusedException overtaken) {
-                        refusal = overtaken;
+                    } catch (RefusedException rejected) {
+                        refusal = rejected;
                         sweeps.end(sweep);
                         accepted.remove(task);
                     }
@@ -312,8 +340,8 @@ public final class RetentionSweeper {
                 new Operation.Sweep(task.table, task.sequence, reached.next(), reached.held(), reached.seen()));
     }
 
-    /** Says so if the background erasure is off, and nobody erases in its place; else null. */
-    private @Nullable String neglect() {
+    /** Returns a health warning if background erasure is off and values are long overdue; otherwise null. */
+    private @Nullable String overdueWarning() {
         try {
             long overdue = replication == null ? overdueSeconds(REPORT_ROUNDS_MAX) : 0;
             return overdue <= OVERDUE_WHILE_OFF.toSeconds()
@@ -327,17 +355,17 @@ public final class RetentionSweeper {
     }
 
     /**
-     * Logs what the background erasure leaves undone. A program that runs briefly may end before any round, and never
-     * reads the state of its duties.
+     * Logs a warning if background erasure is leaving values overdue at close. A short-lived program may exit before
+     * the first round, and never reads the state of its background tasks.
      */
     public void warnAtClose() {
-        String undone = undone();
+        String undone = closeWarning();
         if (undone != null) {
             LOG.warn("the database is closed, and old values are not erased in time: {}", undone);
         }
     }
 
-    private @Nullable String undone() {
+    private @Nullable String closeWarning() {
         Replication members = replication;
         try {
             if (members == null || state.level() < RetentionTable.LEVEL || !members.leads()) {
@@ -345,20 +373,25 @@ public final class RetentionSweeper {
             }
             long hours = TimeUnit.SECONDS.toHours(overdueSeconds(REPORT_ROUNDS_MAX));
             if (hours == 0) {
-                return postponement();
+                return postponementWarning();
             }
             return "one has been due for " + hours + (hours == 1 ? " hour. " : " hours. ")
                     + Objects.requireNonNullElse(
                             reportedPause(),
                             "If the clock is right, call retention().eraseDue() before closing, or run 'erase --due'");
         } catch (IOException | RuntimeException e) {
-            LOG.debug("it is not known whether values are due", e); // Nothing may keep the database from closing.
+            LOG.debug(
+                    "it is not known whether values are due",
+                    e); // No failure here may prevent the database from closing.
             return null;
         }
     }
 
-    /** Says until when values are not erased, because their blocks have a time in the future; else null. */
-    private @Nullable String postponement() {
+    /**
+     * Returns a health warning if block timestamps are ahead of the clock, which postpones the erasure of their values;
+     * otherwise null.
+     */
+    private @Nullable String postponementWarning() {
         try {
             long newest = state.published().timestamp();
             boolean ahead = state.level() >= RetentionTable.LEVEL && newest - clock.micros() > AHEAD_MICROS_MAX;
@@ -378,8 +411,8 @@ public final class RetentionSweeper {
     }
 
     /**
-     * How long the oldest value that may be erased has been due, rounded up; 0 if none is. Returns -1 if it needs more
-     * rounds to know that. The next call goes on from there.
+     * Returns for how many seconds the oldest erasable value has been due, rounded up; 0 if none is due. Returns -1 if
+     * {@code roundsMax} scan rounds were not enough to find out. The next call resumes the scan.
      */
     private long overdueSeconds(int roundsMax) throws IOException {
         if (state.level() < RetentionTable.LEVEL) {
@@ -402,7 +435,10 @@ public final class RetentionSweeper {
         return sweeps.moreOrThrow() && longest == 0 ? -1 : longest;
     }
 
-    /** As {@code Retention.countDue}. */
+    /**
+     * Counts the values in a table that an {@code erase_after} of this period would erase now. The count may be
+     * incomplete, because the scan stops after {@link #COUNT_TIME_MAX}.
+     */
     public DueCount countDue(ReadView view, TableName table, Duration period) throws IOException {
         if (period.isZero()) {
             return new DueCount(0, true);
@@ -411,32 +447,37 @@ public final class RetentionSweeper {
         LedgerPoint goal = state.scanner().pointWith(view.entries());
         TableSweep sweep = new TableSweep(view, RetentionReader.protection(view, table), period, null, false);
         while (sweep.step(goal) && clock.nanos() - begin < COUNT_TIME_MAX.toNanos()) {
-            List<TableSweep.Batch> unused = sweep.takeBatches(); // Only their number is needed.
+            List<TableSweep.Batch> unused =
+                    sweep.takeBatches(); // Discard the batches, because only the count is needed.
         }
         return new DueCount(sweep.found(), sweep.isDone());
     }
 
-    /** As {@code Retention.eraseDue}. */
+    /**
+     * Erases all due values now, waits until they are overwritten, and reclaims their space where that is worthwhile.
+     * Unlike background erasure, it does not pause after a suspected clock jump. Returns the number of values erased.
+     */
     public long eraseDue() throws IOException {
         state.checkWritable();
-        String doubt = clock.doubt();
-        if (doubt != null) {
-            throw new ReadOnlyException("nothing is erased for its age while " + doubt, null);
+        String clockProblem = clock.doubt();
+        if (clockProblem != null) {
+            throw new ReadOnlyException("nothing is erased for its age while " + clockProblem, null);
         }
-        // A nightly job knows no more about lost holds than the background erasure does.
-        String waits = breaks.whyErasureWaits();
-        if (waits != null && !tasks(views.now()).isEmpty()) {
+        // Legal holds may have been lost with a part of the ledger. That must stop a scheduled job as well as
+        // background erasure.
+        String waitReason = breaks.whyErasureWaits();
+        if (waitReason != null && !tasks(views.now()).isEmpty()) {
             throw new RefusedException(
-                    RefusedException.Reason.RETAINED, List.of(), "erasing old values is paused: " + waits);
+                    RefusedException.Reason.RETAINED, List.of(), "erasing old values is paused: " + waitReason);
         }
         long erased = 0;
-        int refusals = 0;
+        int rejections = 0;
         for (boolean more = true; more; ) {
             ReadView view = views.now();
             Erased result = erase(view, tasks(view), false);
             erased += result.values;
-            refusals = result.values > 0 ? 0 : refusals;
-            if (result.refusal != null && ++refusals == ATTEMPTS_MAX) {
+            rejections = result.values > 0 ? 0 : rejections;
+            if (result.refusal != null && ++rejections == ATTEMPTS_MAX) {
                 throw result.refusal;
             }
             more = result.sweeps.moreOrThrow() || result.refusal != null;

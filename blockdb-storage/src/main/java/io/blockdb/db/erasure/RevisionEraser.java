@@ -18,16 +18,16 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * Erases the revisions of one key, as {@code BlockDb.eraseRevisions}. It proposes ordinary erasures, which every
- * release decides alike, and holds one batch of them in memory.
+ * Erases the values of all revisions of one key, or all but the newest, for {@code BlockDb.eraseRevisions}. It commits
+ * ordinary erasures, which every release applies identically, and holds only one batch of them in memory.
  *
- * <p>The youngest value goes first. A hold covers the whole key, and {@code keep} protects the youngest values. So the
- * ledger refuses the first batch if it would refuse any.
+ * <p>The newest value is erased first. A legal hold covers the whole key, and a {@code keep} period protects the newest
+ * values. So if the ledger would reject any batch, it rejects the first.
  *
- * <p>Threading: one thread. One object makes one call.
+ * <p>Threading: not thread-safe. Each instance serves one call.
  */
 public final class RevisionEraser {
-    /** So many erasures fit into one batch, also with the longest key and reason. */
+    /** The number of erasures in one batch. This many fit even with the longest key and reason. */
     private static final int BATCH = 100;
 
     private final LedgerState state;
@@ -37,16 +37,20 @@ public final class RevisionEraser {
     private final TableName table;
     private final byte[] key;
 
-    /** Finds the first entry that has the value of an entry. With shards, that may be an intention. */
+    /**
+     * Finds the earliest entry that contains an entry's value. With shards, that may be the prepared write (intention)
+     * of a cross-shard transaction.
+     */
     @FunctionalInterface
     public interface FirstCopy {
         long of(long sequence) throws IOException;
     }
 
     /**
-     * A revision that is no delete.
+     * A revision that is not a delete.
      *
-     * @param erasure the sequence of its erasure, or -1
+     * @param salted whether its value has a salt, and so can be erased
+     * @param erasure the sequence of its entry in {@code _erasures}, or -1 if it is not erased
      */
     private record Put(long sequence, boolean salted, long erasure) {
         boolean hasValue() {
@@ -69,7 +73,7 @@ public final class RevisionEraser {
         this.key = key;
     }
 
-    /** Returns when the values are overwritten. */
+    /** Erases the key's revisions within the scope, and returns once their values are overwritten. */
     public ErasedRevisions erase(RevisionScope scope, ErasureOperations.Recorder recorder) throws IOException {
         ErasureOperations.requireClientTable(table);
         IndexHit newest = views.get().newest(table, key);
@@ -86,11 +90,12 @@ public final class RevisionEraser {
         long values = countErasable(end);
         List<String> warnings = ErasureWarnings.of(views.get(), table, key, 0, end - 1);
         if (values > 0) {
-            Put youngest = putsBefore(end).get(0);
+            Put newestPut = putsBefore(end).get(0);
             try {
-                if (scope == RevisionScope.ALL && youngest.hasValue()) {
-                    // Somebody may just be copying the current value. The erasure of one value follows such copies.
-                    operations.erase(views, table, key, youngest.sequence(), recorder);
+                if (scope == RevisionScope.ALL && newestPut.hasValue()) {
+                    // A concurrent Redis command may be copying the current value to a new revision. The single-value
+                    // erasure also erases such copies.
+                    operations.erase(views, table, key, newestPut.sequence(), recorder);
                 }
                 eraseBefore(end, recorder);
             } catch (RefusedException e) {
@@ -100,12 +105,15 @@ public final class RevisionEraser {
         return finish(end, values, warnings, recorder);
     }
 
-    /** The next puts before a sequence, newest first; empty if there are none. No cursor stays open during a write. */
+    /**
+     * Returns up to one batch of the key's puts before sequence {@code end}, newest first; empty if there are none. The
+     * cursor is closed again, so that none stays open during a write.
+     */
     private List<Put> putsBefore(long end) throws IOException {
         List<Put> puts = new ArrayList<>(BATCH);
         try (EntryCursor cursor = views.get().revisions(table)) {
-            boolean there = cursor.seek(key, end - 1);
-            for (; there && puts.size() < BATCH && ReadView.isAt(cursor, key); there = cursor.next()) {
+            boolean valid = cursor.seek(key, end - 1);
+            for (; valid && puts.size() < BATCH && ReadView.isAt(cursor, key); valid = cursor.next()) {
                 IndexValue value = IndexValue.decode(cursor);
                 if (!value.isDelete()) {
                     long erasure = value.isSalted() ? state.erasedBy(cursor.sequence(), Long.MAX_VALUE) : -1;
@@ -120,7 +128,11 @@ public final class RevisionEraser {
         return putsBefore(puts.get(puts.size() - 1).sequence());
     }
 
-    /** @throws RefusedException if one of the values before a sequence has no salt */
+    /**
+     * Counts the key's values before sequence {@code end} that are not erased yet.
+     *
+     * @throws RefusedException if one of the values has no salt, and so cannot be erased
+     */
     private long countErasable(long end) throws IOException {
         long values = 0;
         for (List<Put> puts = putsBefore(end); !puts.isEmpty(); puts = after(puts)) {
@@ -156,19 +168,25 @@ public final class RevisionEraser {
         }
     }
 
-    /** Says how far the erasure has come. A hold or a rule can arrive between two batches. */
-    private static RefusedException withProgress(RefusedException refusal, long erased, long values) {
-        if (refusal.reason() != Reason.RETAINED) {
-            return refusal;
+    /**
+     * Adds the number of values already erased to a rejection. A legal hold or retention rule can arrive between two
+     * batches.
+     */
+    private static RefusedException withProgress(RefusedException rejection, long erased, long values) {
+        if (rejection.reason() != Reason.RETAINED) {
+            return rejection;
         }
         String message = erased == 0
-                ? "nothing was erased, because " + refusal.getMessage()
-                : refusal.getMessage() + "; that began meanwhile, after " + erased + " of " + values
+                ? "nothing was erased, because " + rejection.getMessage()
+                : rejection.getMessage() + "; that began meanwhile, after " + erased + " of " + values
                         + " values were erased";
         return new RefusedException(Reason.RETAINED, List.of(), message);
     }
 
-    /** Also waits for the erasures of earlier calls, which a crash may have left unfinished. */
+    /**
+     * Waits until all erased values before sequence {@code end} are overwritten, and builds the result. That includes
+     * the erasures of earlier calls, which a crash may have left unfinished.
+     */
     private ErasedRevisions finish(long end, long erased, List<String> warnings, ErasureOperations.Recorder recorder)
             throws IOException {
         long remaining = 0;
@@ -189,7 +207,8 @@ public final class RevisionEraser {
         if (last == null) {
             return new ErasedRevisions(0, remaining, null, new ErasureCopies(List.of(), List.of(), warnings));
         }
-        // This writes nothing. Its answer also names the erasure of an intention, which is carried out last.
+        // Repeating an erasure writes nothing. The returned commit also includes the erasure of any prepared write
+        // (intention), which is overwritten last.
         Commit found = recorder.erase(List.of(last.sequence()));
         operations.await(found);
         Commit commit = new Commit(

@@ -23,16 +23,17 @@ import java.util.Map;
 import java.util.concurrent.CancellationException;
 
 /**
- * Frees the space of erased values: it replaces their segments by thin files. Each member does that for itself, and no
- * block changes. A rewrite costs as much as the segment is long, so small gains wait. {@link SegmentThinner} does it.
+ * Schedules space reclamation, which frees the disk space of erased values: {@link SegmentThinner} replaces a ledger
+ * segment's file with a <i>thin</i> one that omits their zeros. Each member does this independently, and no block
+ * changes. A rewrite copies the whole segment, so small gains are deferred.
  *
- * <p>Threading: any thread. Its duty starts when the ledger has an erasure.
+ * <p>Threading: thread-safe. The background task starts once the ledger contains an erasure.
  */
 public final class SpaceReclaimer {
-    /** How often a segment is rewritten for less than a quarter of its file. */
+    /** The minimum interval between rewrites of a segment for a small gain, such as less than a quarter of its file. */
     private static final Duration SMALL_GAIN_INTERVAL = Duration.ofDays(1);
 
-    /** Stands for whichever segment is the last. */
+    /** The key in {@link #rewrittenAt} for the active segment, whatever its number. */
     private static final long LAST = 0;
 
     private final LedgerState state;
@@ -45,11 +46,14 @@ public final class SpaceReclaimer {
     private final SegmentThinner thinner;
     private final Duty duty;
 
-    /** The monotonic time of each segment's last rewrite for a small gain. */
+    /** By segment number, when the segment was last rewritten for a small gain, in monotonic nanoseconds. */
     private final Map<Long, Long> rewrittenAt = new HashMap<>();
 
-    /** The numbers of the round before. A segment waits while its number grows. */
-    private Map<Long, Long> seen = Map.of();
+    /**
+     * The reclaimable bytes of each segment in the previous round. A segment is not rewritten while that amount is
+     * still changing.
+     */
+    private Map<Long, Long> previousGains = Map.of();
 
     public SpaceReclaimer(LedgerState state, ReadViewFactory views, Options options) {
         this.state = state;
@@ -66,7 +70,7 @@ public final class SpaceReclaimer {
                         .retryAfter(Duration.ofSeconds(3), Duration.ofMinutes(5)));
     }
 
-    /** Works in the background from now on, unless the database is open read-only. */
+    /** Enables background space reclamation, unless the database is read-only. */
     public void start() {
         if (!options.readOnly()) {
             erasures.onOverwrite(duty::start);
@@ -76,23 +80,30 @@ public final class SpaceReclaimer {
         }
     }
 
-    /** Creates the thinner for blocks that come from another member. */
+    /** Creates the object that reclaims space while blocks are copied from another member. */
     public CopyThinner copyThinner() {
         return new CopyThinner(state.ledger(), thinner, options);
     }
 
-    /** Waits for a rewrite that another thread has begun. Call it after the duty has stopped, which cancels that. */
+    /**
+     * Waits for any rewrite in progress, and prevents further ones. Call it after stopping the background task, which
+     * cancels that rewrite.
+     */
     public void stop() {
         thinner.stop();
     }
 
-    /** Rewrites the segments that are worth it. One that fails does not hold up the others. */
+    /**
+     * Rewrites each segment for which that is worthwhile. A failure in one segment does not block the others.
+     *
+     * @param atOnce whether to skip the delays that normally batch small gains
+     */
     synchronized StepResult round(boolean atOnce) throws IOException {
-        Map<Long, Long> before = seen;
-        seen = space.bySegment();
+        Map<Long, Long> before = previousGains;
+        previousGains = space.bySegment();
         StepResult result = StepResult.DONE;
         IOException failure = null;
-        for (Map.Entry<Long, Long> each : seen.entrySet()) {
+        for (Map.Entry<Long, Long> each : previousGains.entrySet()) {
             try {
                 boolean settled = atOnce || each.getValue().equals(before.get(each.getKey()));
                 if (settled
@@ -106,7 +117,7 @@ public final class SpaceReclaimer {
                 if (!(e instanceof AccessDeniedException && fileSystem.protectsOpenFiles())) {
                     failure = e;
                 } else if (!atOnce && failure == null) {
-                    // Most readers end soon, and the duty's retries begin with short pauses.
+                    // Fail the round, so that it is retried with backoff. Most readers close the file soon.
                     failure = new IOException(
                             "Windows refuses to replace " + segments.path(each.getKey())
                                     + ". Close the programs that read it",
@@ -146,12 +157,16 @@ public final class SpaceReclaimer {
         return options.environment().clock().nanos();
     }
 
-    /** Measures a segment, and rewrites it if the hint was right. Returns false if the disk has no room. */
+    /**
+     * Measures the reclaimable space of a segment, and rewrites it if that confirms the estimate {@code hint}. Returns
+     * false if the disk has too little free space for the copy.
+     */
     private boolean reclaim(long number, long hint) throws IOException {
         boolean last = isLast(number);
         long size = thinner.storedSize(number);
-        // Backups share the files of segments without erasable values. A known number comes from erased values.
-        // That includes copied ones whose erasures readers do not see yet.
+        // Backups hard-link segments without erasable values, so those must not be rewritten. A known hint implies
+        // erased values, including copied ones whose erasures are not visible yet. An unknown hint needs a look at
+        // _erasures.
         long gain = thinner.thin(number, hint < ErasedSpace.UNKNOWN || hasErasures(number));
         if (gain > 0 && !isLarge(last, gain, size)) {
             rewrittenAt.put(last ? LAST : number, nanos());
@@ -168,7 +183,7 @@ public final class SpaceReclaimer {
         }
     }
 
-    /** The open database as the owner of its ledger. */
+    /** Lets the {@link SegmentThinner} seal segments and pause erasures in the open database. */
     private final class Owner implements SegmentThinner.Owner {
         @Override
         public void seal(long number) throws IOException {

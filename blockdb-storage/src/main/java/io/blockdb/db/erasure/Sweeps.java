@@ -12,15 +12,16 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the sweeps of several tables through one view together. A failure ends only its own sweep.
+ * Runs the retention sweeps of several tables over one snapshot, in a shared scan of the ledger. A failure ends only
+ * the sweep in which it occurs.
  *
- * <p>Threading: one thread.
+ * <p>Threading: not thread-safe.
  */
 final class Sweeps {
     private final ReadView view;
     private final SharedScan<TableSweep> shared;
 
-    /** Those that have more to read. */
+    /** The sweeps that have more to read. */
     private final Set<TableSweep> open;
 
     private @Nullable IOException failure;
@@ -31,7 +32,7 @@ final class Sweeps {
         this.open = new LinkedHashSet<>(sweeps);
     }
 
-    /** Reads some rounds of the shared scan, each of about a megabyte. */
+    /** Runs up to this many rounds of the shared scan. Each reads about a megabyte. */
     void read(int rounds) throws IOException {
         for (int round = 0; round < rounds && hasMore(); round++) {
             List<SharedScan.Scan<TableSweep>> scans = new ArrayList<>();
@@ -52,7 +53,7 @@ final class Sweeps {
         return more;
     }
 
-    /** Reads no further for a sweep. */
+    /** Removes a sweep from the scan. */
     void end(TableSweep sweep) {
         open.remove(sweep);
     }
@@ -61,7 +62,10 @@ final class Sweeps {
         return !open.isEmpty();
     }
 
-    /** As {@link SharedScan.Round#moreOrThrow}. */
+    /**
+     * Returns whether any sweep has more to read. Once none has, it throws the last failure of a sweep, if there was
+     * one.
+     */
     boolean moreOrThrow() throws IOException {
         return new SharedScan.Round(hasMore(), failure).moreOrThrow();
     }

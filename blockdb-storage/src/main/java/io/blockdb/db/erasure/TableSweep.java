@@ -19,21 +19,23 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the values of a table that are older than a period in one view. The times of blocks never go back, so it reads
- * the table's entries in order and stops at the first that is too young. It goes back only after a hold of the table
- * was released. It writes nothing.
+ * Finds the erasable values of one table that are older than a retention period, in one snapshot. It writes nothing.
  *
- * <p>Threading: one thread.
+ * <p>Block timestamps never decrease, so it resumes where the last sweep ended, and stops at the first entry that is
+ * too recent. It rescans earlier entries only after a legal hold on the table was released.
+ *
+ * <p>Threading: not thread-safe.
  */
 final class TableSweep {
     /**
-     * An erasure names its key, and shards write it twice. A batch within these two limits always fits into a block.
+     * The maximum number of erasures in a batch. Each erasure contains its key, and shards write it twice. A batch
+     * within this limit and {@link #BATCH_KEY_BYTES_MAX} always fits into a block.
      */
     private static final int BATCH_VALUES_MAX = 250;
 
     private static final int BATCH_KEY_BYTES_MAX = 1 << 20;
 
-    /** A step ends after about this much of the ledger, so that other tables get their turn. */
+    /** A call of {@link #step} ends after about this many bytes of the ledger, so that other tables are not starved. */
     private static final long STEP_BYTES_MAX = 1 << 20;
 
     private final ReadView view;
@@ -46,25 +48,29 @@ final class TableSweep {
     private long keyBytes;
     private long found;
     private long next;
+    /** The first sequence that was skipped because it is protected from erasure, or -1. */
     private long held;
+
     private long time;
     private boolean done;
     private boolean atDue;
 
     /**
-     * Values to erase together.
+     * The sequences of values to erase in one batch.
      *
-     * @param progress where the next sweep begins, once these are erased
+     * @param progress where the next sweep resumes once these values are erased
      */
     record Batch(List<Long> sequences, Progress progress) {}
 
     /**
-     * What a process remembers of a table. Sweeps that erase nothing are not in the ledger.
+     * A table's sweep position, as cached in memory. It can be ahead of {@code _sweeps}, because a sweep that erases
+     * nothing writes no entry.
      *
-     * @param time no entry from {@code progress.next()} on is older
+     * @param time a lower bound for the timestamps of all entries from {@code progress.next()} on, in microseconds
+     *     since the epoch
      */
     record Position(Progress progress, long time) {
-        /** Whether a sweep would find nothing. It reads no block. */
+        /** Returns true if a sweep from this position would certainly find nothing. Reads no block. */
         boolean isQuiet(ReadView view, TableName table, Duration period) throws IOException {
             TableScanner scanner = view.state().scanner();
             return (progress.held() < 0 || scanner.next(SystemTables.HOLDS, progress.seen()) >= view.entries())
@@ -73,7 +79,12 @@ final class TableSweep {
         }
     }
 
-    /** @param stopsAtDue whether it only looks for the oldest due value */
+    /**
+     * Creates a sweep that resumes from {@code known} or from the progress recorded in {@code _sweeps}, whichever is
+     * newer.
+     *
+     * @param stopsAtDue whether to stop at the oldest due value, instead of collecting batches
+     */
     TableSweep(
             ReadView view, ErasureProtection protection, Duration period, @Nullable Position known, boolean stopsAtDue)
             throws IOException {
@@ -92,7 +103,7 @@ final class TableSweep {
         Progress recorded = value == null ? null : SweepsTable.parse(value);
         Progress newest = known == null || (recorded != null && recorded.seen() > known.seen()) ? recorded : known;
         if (newest == null) {
-            // No value had a salt before the table was created.
+            // Start at the table's creation, because no earlier value has a salt.
             List<Revision> created =
                     view.history(SystemTables.TABLES, key, 0, 1, 0).revisions();
             return new Progress(created.isEmpty() ? 0 : created.get(0).sequence(), -1, view.entries());
@@ -102,12 +113,15 @@ final class TableSweep {
                 : newest;
     }
 
-    /** As {@link TableScanner#next}. */
+    /** Returns the next sequence at which the table may have an entry that this sweep has not read. */
     long next() throws IOException {
         return view.state().scanner().next(protection.table(), next);
     }
 
-    /** Reads a part of the table's entries before a point, and returns whether it has more to read in the view. */
+    /**
+     * Reads a bounded number of the table's entries before {@code until}. Returns whether the sweep has more to read in
+     * its snapshot.
+     */
     boolean step(LedgerPoint until) throws IOException {
         for (long bytes = 0; next < Math.min(until.entries(), view.entries()) && bytes < STEP_BYTES_MAX; ) {
             TableScanner.Part part = view.state().scanner().read(protection.table(), next, until);
@@ -136,13 +150,16 @@ final class TableSweep {
         return ErasureProtection.reaches(time, period) > view.timeMicros();
     }
 
-    /** Records that nothing more is due in the view, and returns false. */
+    /** Records that nothing more is due in the snapshot, and returns false. */
     private boolean finish() {
         done = true;
         return false;
     }
 
-    /** Considers the entry at {@link #next}, which is old enough. */
+    /**
+     * Adds the entry at {@link #next}, which is old enough, to the current batch, unless it is not erasable, already
+     * erased or protected.
+     */
     private void take(TableEntry entry) throws IOException {
         EntryLeaf leaf = entry.leaf();
         if (leaf.saltLength() == 0 || view.state().isErased(next)) {
@@ -171,29 +188,29 @@ final class TableSweep {
         keyBytes = 0;
     }
 
-    /** How many due values it has found since its start. */
+    /** Returns the number of due values that this sweep has found. */
     long found() {
         return found;
     }
 
-    /** Whether it has stopped at the oldest due value. Its {@link #position} is then at that value. */
+    /** Returns whether the sweep has stopped at the oldest due value. Its {@link #position} is then at that value. */
     boolean isAtDue() {
         return atDue;
     }
 
-    /** Whether it has found all that is due in the view. */
+    /** Returns whether the sweep has found all values that are due in its snapshot. */
     boolean isDone() {
         return done;
     }
 
-    /** Where the next sweep begins, once all values that were found are erased. */
+    /** Returns where the next sweep resumes, once all values found so far are erased. */
     Position position() {
-        // Another thread may have left a position from a newer view.
+        // Clamp to this snapshot, because the starting position may have come from another thread's newer one.
         long seen = view.entries();
         return new Position(new Progress(Math.min(next, seen), held < seen ? held : -1, seen), time);
     }
 
-    /** Returns the values that it has found since the last call, oldest first. */
+    /** Returns and removes the batches of due values found since the last call, oldest first. */
     List<Batch> takeBatches() {
         if (!due.isEmpty()) {
             endBatch();

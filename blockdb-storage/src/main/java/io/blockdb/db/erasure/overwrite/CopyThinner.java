@@ -15,26 +15,29 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Thins a ledger while it receives the blocks of another one: those of a member, or of a backup. An erased value
- * arrives as zeros of its full length, and the entry that erases it may come years of blocks later. So the copy would
- * need room for every value that was ever erased.
+ * Reclaims the space of erased values while a ledger is being copied from another member or a backup. An erased value
+ * arrives as zeros of its full length, and the entry that erases it may come years of blocks later. Without this class,
+ * the copy would need disk space for every value that was ever erased.
  *
- * <p>The thread that copies does the work, so the copy cannot run ahead of it. It thins each segment when the next one
- * begins. In a small ledger a whole segment would be most of the space, so it also seals a segment early.
+ * <p>The copying thread does the work, so the copy cannot outrun it. It rewrites each segment when the next one begins.
+ * In a small ledger, one segment would be most of the space, so it may also seal the active segment early.
  *
- * <p>Crashes: {@link ErasedSpace} is saved at the first erased value of each segment. The next copy measures the last
- * two segments if they have a number there.
+ * <p>Crashes: {@link ErasedSpace} is saved at the first erased value of each segment. A resumed copy measures the last
+ * two segments again if they are listed there.
  *
- * <p>Threading: any thread that does not hold the commit lock.
+ * <p>Threading: thread-safe. The caller must not hold the commit lock.
  */
 public final class CopyThinner {
     private static final Logger LOG = LoggerFactory.getLogger(CopyThinner.class);
 
-    /** The copy waits only for a rewrite that frees this part of a file. Smaller gains are left to the background. */
-    private static final int GAIN_PART = 8;
+    /**
+     * The copy rewrites a sealed segment only if that frees at least 1/{@value} of its file. Smaller gains are left to
+     * the background task.
+     */
+    private static final int GAIN_DIVISOR = 8;
 
-    /** The last segment is sealed early when its erased values are this part of the whole ledger. */
-    private static final int EARLY_SEAL_PART = 5;
+    /** The active segment is sealed early once its erased values make up 1/{@value} of the whole ledger. */
+    private static final int EARLY_SEAL_DIVISOR = 5;
 
     private final Ledger ledger;
     private final SegmentThinner thinner;
@@ -42,19 +45,24 @@ public final class CopyThinner {
     private final ErasedSpace space;
     private final long segmentSize;
 
-    /** The segments that have received erased values, and were not dealt with since. */
+    /**
+     * The numbers of the segments that have received erased values, and have not been considered for a rewrite since.
+     */
     private final TreeSet<Long> received = new TreeSet<>();
 
-    /** The last segment when {@link #makeRoom} last looked at the sealed ones. */
+    /** The number of the active segment when {@link #makeRoom} last processed the sealed ones. */
     private long lastSegment;
 
-    /** Whether {@link #resume} was called. */
+    /** Whether {@link #resume} has been called. */
     private boolean resumed;
 
-    /** The size of the sealed segments. It is not updated once it is too large to cause an early seal. */
+    /**
+     * The total size of the sealed segments, in bytes. It is no longer updated once it is too large for an early seal
+     * ever to be due.
+     */
     private long sealedBytes;
 
-    /** The bytes of erased values that the segment {@link #lastSegment} has received since it was measured. */
+    /** The bytes of erased values that segment {@link #lastSegment} has received since it was last measured. */
     private long erasedInLast;
 
     public CopyThinner(Ledger ledger, SegmentThinner thinner, Options options) {
@@ -66,9 +74,10 @@ public final class CopyThinner {
     }
 
     /**
-     * Thins what is due. Call it before each block. A failure costs only space, and the background tries again later.
+     * Reclaims space in the segments for which that is due. Call it before appending each block. Most failures are only
+     * logged, because the background task retries later.
      *
-     * @throws IOException if the failure has stopped the ledger's writes
+     * @throws IOException if a failure has made the ledger read-only
      */
     public synchronized void makeRoom() throws IOException {
         try {
@@ -90,7 +99,10 @@ public final class CopyThinner {
         }
     }
 
-    /** An interrupted copy has not saved how much it wrote, so it may be all of a segment. */
+    /**
+     * Resumes after an interrupted copy. That copy did not save how many erased bytes its last segments received, so
+     * this assumes the whole segment.
+     */
     private void resume() throws IOException {
         resumed = true;
         long newest = segments.segments();
@@ -108,26 +120,29 @@ public final class CopyThinner {
         BlockPlace end =
                 Objects.requireNonNullElse(ledger.head(), Ledger.GENESIS).place();
         return erasedInLast >= SegmentThinner.PROMPT_SEAL_GAIN_MIN
-                && erasedInLast * EARLY_SEAL_PART >= sealedBytes + end.offset();
+                && erasedInLast * EARLY_SEAL_DIVISOR >= sealedBytes + end.offset();
     }
 
     private void thinSealed() throws IOException {
         lastSegment = segments.segments();
         erasedInLast = received.contains(lastSegment) ? space.of(lastSegment) : 0;
         for (long number : List.copyOf(received.headSet(lastSegment))) {
-            // Whatever goes wrong with one segment, it must not hold up the later ones.
+            // Remove the segment first, so that a failure in it does not block the later ones.
             received.remove(number);
-            if (space.of(number) >= thinner.storedSize(number) / GAIN_PART && !thin(number)) {
+            if (space.of(number) >= thinner.storedSize(number) / GAIN_DIVISOR && !thin(number)) {
                 received.add(number);
                 break;
             }
         }
-        if (lastSegment > 1 && sealedBytes < EARLY_SEAL_PART * segmentSize) {
+        if (lastSegment > 1 && sealedBytes < EARLY_SEAL_DIVISOR * segmentSize) {
             sealedBytes = Math.max(0, segments.bytes() - thinner.storedSize(lastSegment));
         }
     }
 
-    /** Returns false if the disk has no room for it. */
+    /**
+     * Rewrites a segment without its erased values, if that is worthwhile. Returns false if the disk has too little
+     * free space for the copy.
+     */
     private boolean thin(long number) throws IOException {
         if (thinner.thin(number, true) == SegmentThinner.NO_ROOM) {
             return false;
@@ -139,8 +154,8 @@ public final class CopyThinner {
         return true;
     }
 
-    /** Counts the erased values of a block that was appended. */
-    public synchronized void appended(BlockPlace place, List<BlockEntry> entries) {
+    /** Adds the erased values of a newly appended block to its segment's estimate of reclaimable space. */
+    public synchronized void appended(BlockPlace location, List<BlockEntry> entries) {
         long bytes = 0;
         for (BlockEntry entry : entries) {
             bytes += entry.erasedLength();
@@ -148,13 +163,14 @@ public final class CopyThinner {
         if (bytes == 0) {
             return;
         }
-        long number = place.segment();
+        long number = location.segment();
         erasedInLast += number == lastSegment ? bytes : 0;
         try {
             if (received.add(number)) {
-                // From here on the number says that the segment has erased values, which the index cannot tell yet.
+                // Replace an unknown estimate with a known one, and save it. That marks the segment as having erased
+                // values, which the index cannot show until their erasures arrive.
                 long hint = space.of(number);
-                space.add(number, bytes + (hint < ErasedSpace.UNKNOWN ? 0 : place.offset() - hint));
+                space.add(number, bytes + (hint < ErasedSpace.UNKNOWN ? 0 : location.offset() - hint));
                 space.save();
             } else {
                 space.add(number, bytes);

@@ -14,28 +14,31 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carries out erasures: overwrites values and salts in the ledger after the entries of {@code _erasures} are on disk.
- *
+ * Physically erases values: overwrites them and their salts in the ledger, once their entries in {@code _erasures} are
+ * durable. Each call of {@link #step} does this:
  * <ol>
- * <li>Sync the ledger and record its end beside it. Otherwise recovery could mistake a half overwritten value for a
- *   torn write.
- * <li>Remove what indexes of fields have of the values. Afterwards nobody could tell where that is. Before the sync,
- *   a crash could undo the erasure and leave an index without a value that still counts.
- * <li>Overwrite the values and sync.
- * <li>The caller records this in the manifest. Until then, the next open repeats all steps.
+ *   <li>Sync the ledger, and record its end in {@code ledger/HEAD}. Otherwise recovery could mistake a half-overwritten
+ *       value for a torn write.
+ *   <li>Remove the values' entries from the secondary indexes. This must precede overwriting, because the values are
+ *       needed to find those entries. It must follow the sync, or a crash could undo the erasure and leave a live value
+ *       unindexed.
+ *   <li>Overwrite the values, and sync.
+ *   <li>The caller records the progress in the manifest. Until it has, the next open repeats all of this.
  * </ol>
  *
- * <p>A step takes all erasures that are due, up to {@link ErasureQueue#STEP_MAX}. So steps grow with the backlog.
+ * <p>One call takes all due erasures, up to {@link ErasureQueue#STEP_MAX}, so the batch size grows with the backlog.
  *
- * <p>Threading: the maintenance thread.
+ * <p>Threading: confined to the index maintenance thread, or to the closing thread once that has stopped.
  */
 public final class ErasureExecutor {
     private static final Logger LOG = LoggerFactory.getLogger(ErasureExecutor.class);
 
-    /** The most values that are overwritten with one sync. Writers cannot sync the ledger meanwhile. */
+    /**
+     * The maximum number of values that are overwritten before a sync. Writers cannot sync the ledger during that sync.
+     */
     private static final int SYNCED_TOGETHER_MAX = 1000;
 
-    /** In place of the sequence of an erased value, if its erasure cannot be read. */
+    /** A placeholder for the sequence of an erased value, if the erasure's own entry cannot be read. */
     private static final long UNREADABLE = Long.MIN_VALUE;
 
     private final Ledger ledger;
@@ -49,11 +52,11 @@ public final class ErasureExecutor {
     }
 
     /**
-     * Carries out some due erasures. Returns a number of entries that are synced and whose erasures the queue knows, or
-     * -1 if nothing is due.
+     * Physically erases the values of the due erasures. Returns an entry count up to which the ledger is synced and all
+     * erasures have been queued, or -1 if nothing was done.
      */
     public long step() throws IOException {
-        // This thread also flushes, so it does not wait while a segment is thinned.
+        // This thread also flushes memtables, so it must not block while space reclamation holds the lock.
         if (queue.isGathering()
                 || queue.due(1).length == 0
                 || !queue.overwriteLock().tryLock()) {
@@ -63,16 +66,16 @@ public final class ErasureExecutor {
             long[] due = queue.due(ErasureQueue.STEP_MAX);
             long visible = queue.visible();
             ledger.recordHead();
-            carryOut(due, visible);
+            erasePhysically(due, visible);
             return visible;
         } finally {
             queue.overwriteLock().unlock();
         }
     }
 
-    private void carryOut(long[] erasures, long entries) throws IOException {
+    private void erasePhysically(long[] erasures, long entries) throws IOException {
         long[] targets = readTargets(erasures);
-        // In this order each block is read once, also if the erasures of several tables take turns.
+        // In ledger order, each block is read once, even if the erasures of several tables are interleaved.
         long[] sorted = Arrays.stream(targets)
                 .filter(target -> target != UNREADABLE)
                 .sorted()
@@ -97,7 +100,10 @@ public final class ErasureExecutor {
         queue.markCompleted(erasures);
     }
 
-    /** As {@link Ledger#eraseValues}, in pieces. */
+    /**
+     * Overwrites the values with these ascending sequences, in chunks. Returns those that could not be located, each
+     * with the reason.
+     */
     private Map<Long, CorruptionException> overwrite(long[] sequences) throws IOException {
         Map<Long, CorruptionException> notFound = new HashMap<>();
         for (int from = 0; from < sequences.length; from += SYNCED_TOGETHER_MAX) {
@@ -110,7 +116,10 @@ public final class ErasureExecutor {
         return notFound;
     }
 
-    /** For each erasure, the sequence of the value that it erases. One in a damaged block stays pending. */
+    /**
+     * Returns the sequence of the value that each erasure erases. An erasure in a corrupt block gets
+     * {@link #UNREADABLE}, and stays pending.
+     */
     private long[] readTargets(long[] erasures) throws IOException {
         long[] targets = new long[erasures.length];
         LedgerBlock block = null;
@@ -124,9 +133,9 @@ public final class ErasureExecutor {
                 byte[] key = block.leaf((int) (erasure - block.header().firstSequence()))
                         .key();
                 targets[i] = SystemTables.erasedSequence(key, 0, key.length);
-            } catch (CorruptionException damage) {
-                LOG.error("the erasure at sequence {} cannot be read: {}", erasure, damage.getMessage());
-                queue.markUnresolvable(erasure, damage);
+            } catch (CorruptionException corruption) {
+                LOG.error("the erasure at sequence {} cannot be read: {}", erasure, corruption.getMessage());
+                queue.markUnresolvable(erasure, corruption);
                 targets[i] = UNREADABLE;
             }
         }

@@ -15,42 +15,45 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The erasures that are recorded but not carried out yet: entries of {@code _erasures} whose value is, or may be, still
- * on the disk. Also tracks values that are missing in blocks from another copy and that no entry erases yet.
+ * Tracks the pending erasures: the entries of {@code _erasures} whose value may still be on disk. It also tracks the
+ * values that are missing from copied blocks, which must stay invisible until their erasures have arrived.
  *
- * <p>Every insert into the index adds to it. When the database is opened, the erasures in the SSTables are added. Until
- * that is done, no further erasure counts as carried out.
+ * <p>Each {@code _erasures} entry is added when it is inserted into the index. At startup, the unfinished erasures in
+ * the SSTables are added too. Until that is done, no further erasure counts as complete.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class ErasureQueue {
     /**
-     * The most erasures that are carried out together. Each takes about 50 bytes of the heap meanwhile. A large index
-     * of fields is rewritten almost whole for any step, so small steps would fall behind.
+     * The maximum number of erasures that are executed together. Each takes about 50 bytes of heap meanwhile. The limit
+     * is high because even a small batch rewrites most of a large secondary index, so small batches would fall behind.
      */
     public static final int STEP_MAX =
             (int) Math.min(1 << 18, Runtime.getRuntime().maxMemory() >> 10);
 
-    /** Sequences of entries in {@code _erasures}. While the index is rebuilt, these are all that the ledger has. */
+    /**
+     * The sequences of the pending {@code _erasures} entries. While the index is being rebuilt, that is all of them.
+     */
     @GuardedBy("this")
     private final SequenceSet pending = new SequenceSet();
 
-    /** Pending erasures whose value cannot be found, because the ledger is damaged there. */
+    /** The pending erasures whose value cannot be located because the ledger is corrupt, each with the reason. */
     @GuardedBy("this")
-    private final Map<Long, IOException> stuck = new HashMap<>();
+    private final Map<Long, IOException> unresolvable = new HashMap<>();
 
-    /** The entries that came without their value, and that no entry erases yet. */
+    /** The sequences of copied entries that arrived without their value, and whose erasure has not arrived yet. */
     @GuardedBy("this")
     private final SequenceSet unexplained = new SequenceSet();
 
     /**
-     * The first unpublished entry that came without its value and whose erasure has come since, or {@link
-     * SequenceSet#NONE}. One span from here to {@link #explainedTo} stands for all such pairs, however many there are.
+     * The first unpublished entry that arrived without its value and whose erasure has arrived since, or
+     * {@link SequenceSet#NONE}. The span from here to {@link #explainedTo} covers all such pairs of entries, and
+     * publishing must not stop inside it.
      */
     @GuardedBy("this")
     private long explainedFrom = SequenceSet.NONE;
 
-    /** The newest erasure of a value that did not come. */
+    /** The sequence of the newest erasure whose value was missing from a copied block, or -1. */
     @GuardedBy("this")
     private long explainedTo = -1;
 
@@ -60,7 +63,7 @@ public final class ErasureQueue {
     @GuardedBy("this")
     private DerivedDataEraser derived = (sequences, pause) -> {};
 
-    /** Every entry of {@code _erasures} with a lower sequence was carried out. */
+    /** The watermark in the manifest: every erasure with a lower sequence is complete. */
     @GuardedBy("this")
     private long doneThrough;
 
@@ -68,10 +71,11 @@ public final class ErasureQueue {
     private boolean loaded;
 
     @GuardedBy("this")
-    private @Nullable Throwable over;
+    private @Nullable Throwable stopCause;
 
     /**
-     * Number of repeated failures to overwrite values. A single failure that is followed by a success does not count.
+     * The number of times that overwriting has been reported as failing repeatedly. A single failure followed by a
+     * success does not count.
      */
     @GuardedBy("this")
     private long failures;
@@ -79,43 +83,55 @@ public final class ErasureQueue {
     @GuardedBy("this")
     private @Nullable Throwable failure;
 
-    /** The number of callers between {@link #beginGathering} and {@link #endGathering}. */
+    /** The number of callers that are between {@link #beginGathering} and {@link #endGathering}. */
     @GuardedBy("this")
     private int gatherers;
 
-    /** The number of threads that wait in {@link #await}. */
+    /** The number of threads that are blocked in {@link #await}. */
     @GuardedBy("this")
     private int waiters;
 
     private volatile boolean any;
 
-    /** The newest entry of {@code _erasures} that was added. */
+    /** The sequence of the newest {@code _erasures} entry that was added, or -1. */
     private volatile long newest = -1;
 
-    private volatile boolean hasLacking;
+    private volatile boolean hasMissingValues;
 
     private final Lock overwriteLock = new ReentrantLock();
     private final List<Runnable> onOverwrite = new CopyOnWriteArrayList<>();
     private volatile Runnable wakeExecutor = () -> {};
 
-    /** Whoever holds it keeps values from being overwritten, and wakes the maintenance afterwards. */
+    /**
+     * Returns the lock that excludes overwriting values. The executor only tries to acquire it, so any other holder
+     * must wake the maintenance thread after releasing it.
+     */
     public Lock overwriteLock() {
         return overwriteLock;
     }
 
     /**
-     * Adds a listener that is called after values were overwritten, in this process or by the writer that it follows.
+     * Adds a listener that is called after values have been overwritten, either by this process or, in read-only mode,
+     * by the writing process.
      */
     public void onOverwrite(Runnable listener) {
         onOverwrite.add(listener);
     }
 
-    /** Sets what is called when erasures that were gathered should be carried out. It must not block. */
+    /**
+     * Sets the callback that wakes the executor when erasures that were held back for batching should run. It must not
+     * block.
+     */
     public void onGathered(Runnable wake) {
         wakeExecutor = wake;
     }
 
-    /** Adds an entry of {@code _erasures}. */
+    /**
+     * Adds an entry of {@code _erasures} that was inserted into the index.
+     *
+     * @param sequence the sequence of that entry
+     * @param erasedSequence the sequence of the entry whose value it erases
+     */
     public synchronized void applied(long sequence, long erasedSequence) {
         any = true;
         newest = Math.max(newest, sequence);
@@ -123,8 +139,8 @@ public final class ErasureQueue {
             pending.add(sequence);
         }
         if (erasedSequence >= 0 && unexplained.remove(erasedSequence)) {
-            // Such a value was never on this disk. Only the newest of these erasures stays pending, so that a step
-            // records them all.
+            // This value was never on this disk, so it needs no overwriting. Only the newest such erasure stays
+            // pending, so that one step of the executor records them all as complete.
             if (explainedTo >= 0) {
                 pending.remove(explainedTo);
             }
@@ -133,26 +149,26 @@ public final class ErasureQueue {
         }
     }
 
-    /** Called if the database contains erasures that were carried out before it was opened. */
+    /** Records that the ledger contained erasures when it was opened, even if none of them is pending. */
     public void known() {
         any = true;
     }
 
-    /** Records that an entry of a received block has no value. */
+    /** Records that an entry in a copied block arrived without its value. */
     public synchronized void lacks(long sequence) {
         unexplained.add(sequence);
-        hasLacking = true;
+        hasMissingValues = true;
     }
 
     /**
-     * Records that the caller publishes the entries below {@code entries}, if it may. It may not while one of them has
-     * no value and none of them erases it. A point between two such pairs may be refused too, but never the end of what
-     * was applied.
+     * Checks whether the entries below sequence {@code entries} may become visible, and if so, records that they do.
+     * They may not if they include an entry with a missing value, but not its erasure. A point between two such pairs
+     * of entries may be rejected too, but never the end of the applied entries once all erasures have arrived.
      *
-     * @return false if the entries must stay invisible. Nothing has changed then
+     * @return false if the entries must stay invisible, in which case nothing has changed
      */
     public boolean tryPublish(long entries) {
-        if (!hasLacking) {
+        if (!hasMissingValues) {
             return true;
         }
         synchronized (this) {
@@ -162,14 +178,14 @@ public final class ErasureQueue {
             if (explainedTo < entries) {
                 explainedFrom = SequenceSet.NONE;
             }
-            hasLacking = !unexplained.isEmpty() || explainedFrom != SequenceSet.NONE;
+            hasMissingValues = !unexplained.isEmpty() || explainedFrom != SequenceSet.NONE;
             return true;
         }
     }
 
     /**
-     * Sets the sequence before which all erasures were carried out, according to the manifest. The erasures in the
-     * SSTables are added next.
+     * Sets the watermark from the manifest: all erasures below this sequence are complete. The caller then adds the
+     * later erasures from the SSTables.
      */
     public void begin(long carriedOutBefore) {
         boolean advanced;
@@ -183,25 +199,39 @@ public final class ErasureQueue {
         }
     }
 
-    /** Removes what was derived from values, before the ledger forgets them. */
+    /**
+     * Removes data that was derived from values, such as secondary index entries, before the values are overwritten.
+     */
     @FunctionalInterface
     public interface DerivedDataEraser {
-        /** @param sequences of the entries whose values are erased, ascending. The ledger has them all */
+        /**
+         * Removes everything that was derived from some values.
+         *
+         * @param sequences the entries whose values are being erased, in ascending order. All of them exist in the
+         *     ledger
+         */
         void erase(long[] sequences, Pause pause) throws IOException;
     }
 
-    /** What a long step calls often, and with no index locked, so that its thread can do more urgent work. */
+    /**
+     * A yield point. A long step of the executor calls it often, with no index lock held, so that its thread can do
+     * more urgent work, such as flushing.
+     */
     @FunctionalInterface
     public interface Pause {
-        /** @throws IOException if the step must end */
+        /**
+         * Runs any urgent work.
+         *
+         * @throws IOException if the executor's step must be aborted
+         */
         void run() throws IOException;
     }
 
     /**
-     * Called when all erasures that existed at opening were added. From now on they are carried out.
+     * Enables the execution of erasures. Called once all erasures that existed at startup have been added.
      *
-     * @param visible returns the number of entries that readers see
-     * @param others what else has parts of the values
+     * @param visible supplies the number of entries that are visible to readers
+     * @param others removes the data that was derived from the values
      */
     public synchronized void begins(LongSupplier visible, DerivedDataEraser others) {
         loaded = true;
@@ -209,7 +239,7 @@ public final class ErasureQueue {
         derived = others;
     }
 
-    /** Removes what was derived from values. */
+    /** Removes the data that was derived from these values, such as secondary index entries. */
     void eraseDerived(long[] sequences, Pause pause) throws IOException {
         DerivedDataEraser others;
         synchronized (this) {
@@ -218,40 +248,47 @@ public final class ErasureQueue {
         others.erase(sequences, pause);
     }
 
-    /** Says that more erasures follow at once. Those that are pending wait for them, unless a thread waits for one. */
+    /**
+     * Announces that more erasures are about to be committed. Pending erasures are held back until
+     * {@link #endGathering}, so that all are executed together, unless a thread waits in {@link #await} or the batch is
+     * full.
+     */
     public synchronized void beginGathering() {
         gatherers++;
     }
 
-    /** Ends {@link #beginGathering}. */
+    /** Ends a call of {@link #beginGathering}, and wakes the executor. */
     public synchronized void endGathering() {
         assert gatherers > 0;
         gatherers--;
         wakeExecutor.run();
     }
 
-    /** Whether the next step should wait for more erasures. */
+    /** Returns whether the executor should wait for more erasures before its next step. */
     synchronized boolean isGathering() {
         return gatherers > 0 && waiters == 0 && pending.size() < STEP_MAX;
     }
 
-    /** Sequence of the newest entry of {@code _erasures} since the database was opened; -1 if there is none. */
+    /**
+     * Returns the sequence of the newest {@code _erasures} entry added since the database was opened; -1 if there is
+     * none.
+     */
     public long newest() {
         return newest;
     }
 
-    /** Whether any erasure was ever applied. */
+    /** Returns whether the ledger contains any erasure, pending or complete. */
     public boolean any() {
         return any;
     }
 
-    /** Erasures that readers see and that can be carried out, oldest first. */
+    /** Returns the sequences of the pending erasures that are visible to readers and not unresolvable, oldest first. */
     public synchronized long[] due(int countMax) {
         LongStream.Builder due = LongStream.builder();
         long visible = visible();
         int count = 0;
         for (long next = pending.next(0); next < visible && count < countMax; next = pending.next(next + 1)) {
-            if (!stuck.containsKey(next)) {
+            if (!unresolvable.containsKey(next)) {
                 due.add(next);
                 count++;
             }
@@ -259,17 +296,20 @@ public final class ErasureQueue {
         return due.build().toArray();
     }
 
-    /** The number of entries that readers see; 0 until erasures are carried out. */
+    /** Returns the number of entries that are visible to readers; 0 until {@link #begins} has been called. */
     synchronized long visible() {
         return published.getAsLong();
     }
 
-    /** These erasures were carried out and synced, except the unresolvable ones. The manifest records that next. */
+    /**
+     * Marks erasures as overwritten and synced, except the unresolvable ones, and wakes their waiters. The caller
+     * updates the manifest afterwards.
+     */
     void markCompleted(long[] erasures) {
         onOverwrite.forEach(Runnable::run);
         synchronized (this) {
             for (long erasure : erasures) {
-                if (!stuck.containsKey(erasure)) {
+                if (!unresolvable.containsKey(erasure)) {
                     pending.remove(erasure);
                 }
             }
@@ -277,29 +317,39 @@ public final class ErasureQueue {
         }
     }
 
-    /** The value of an erasure cannot be found. The erasure stays pending until the database is opened again. */
+    /**
+     * Records that an erasure's value cannot be located. The erasure stays pending, and is not retried until the
+     * database is reopened.
+     */
     synchronized void markUnresolvable(long erasure, IOException reason) {
-        stuck.put(erasure, reason);
+        unresolvable.put(erasure, reason);
         notifyAll();
     }
 
-    /** Why some erasure stays pending until the database is opened again, or null. */
+    /**
+     * Returns why some erasure cannot be executed until the database is reopened, or null if there is no such erasure.
+     */
     public synchronized @Nullable String unresolvable() {
-        return stuck.entrySet().stream()
+        return unresolvable.entrySet().stream()
                 .map(each -> "the value that sequence " + each.getKey() + " erases cannot be found: "
                         + each.getValue().getMessage())
                 .findAny()
                 .orElse(null);
     }
 
-    /** Overwriting values keeps failing. Notifies those who wait; the work is retried. */
+    /**
+     * Reports that overwriting values keeps failing. Current waiters get an exception, while the work is still retried.
+     */
     public synchronized void failed(Throwable cause) {
         failures++;
         failure = cause;
         notifyAll();
     }
 
-    /** The sequence before which all erasures are carried out, if every entry below {@code entries} is synced. */
+    /**
+     * Returns the watermark to store in the manifest: the sequence below which all erasures are complete. The caller
+     * guarantees that every entry below {@code entries} is synced.
+     */
     public synchronized long doneThrough(long entries) {
         if (!loaded) {
             return doneThrough;
@@ -307,34 +357,38 @@ public final class ErasureQueue {
         return Math.max(doneThrough, Math.min(entries, pending.next(0)));
     }
 
-    /** The manifest now records that the erasures before a sequence were carried out. */
+    /** Advances the watermark, after the manifest has recorded that all erasures below this sequence are complete. */
     public synchronized void recorded(long carriedOutBefore) {
         doneThrough = Math.max(doneThrough, carriedOutBefore);
     }
 
-    /** Whether an erasure is, or may be, not carried out yet. */
+    /** Returns whether the erasure with this sequence is pending, so that its value may still be on disk. */
     public synchronized boolean isPending(long erasure) {
         return erasure >= 0 && pending.contains(erasure);
     }
 
-    /** Number of erasures that are not carried out yet. */
+    /** Returns the number of pending erasures. */
     public synchronized long pending() {
         return pending.size();
     }
 
-    /** Erasures are no longer carried out. Notifies those who wait, with the reason. */
+    /**
+     * Records that erasures are no longer executed. Current and future waiters for a pending erasure get an exception
+     * with this cause.
+     */
     public synchronized void stop(Throwable why) {
-        if (over == null) {
-            over = why;
+        if (stopCause == null) {
+            stopCause = why;
         }
         notifyAll();
     }
 
     /**
-     * Waits until an erasure is carried out.
+     * Waits until the value of the erasure with this sequence is overwritten and synced. An interrupt does not end the
+     * wait, and the interrupt flag is preserved.
      *
-     * @throws IOException if that is impossible while the database is open, or has failed repeatedly and is being
-     *     retried
+     * @throws IOException if overwriting is impossible until the database is reopened, or has failed repeatedly and is
+     *     being retried
      */
     public void await(long erasure) throws IOException {
         boolean interrupted = false;
@@ -350,8 +404,8 @@ public final class ErasureQueue {
                                         + (failure instanceof AccessDeniedException ? ": permission denied" : ""),
                                 failure);
                     }
-                    IOException reason = stuck.get(erasure);
-                    Throwable why = reason != null ? reason : over;
+                    IOException reason = unresolvable.get(erasure);
+                    Throwable why = reason != null ? reason : stopCause;
                     if (why != null) {
                         throw new IOException(
                                 "the erasure is recorded at sequence " + erasure

@@ -17,24 +17,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replaces a segment by a thin file, or a packed one by a shorter packed file, if that frees enough. The caller decides
- * when. It drops only zeros, so it changes no block and explains no missing value.
+ * Reclaims the space of erased values in one ledger segment, if that frees enough. It replaces the segment's file with
+ * a <i>thin</i> file, or a compressed file with a shorter one. Only zeros are dropped, so no block changes, and
+ * {@code verify} still reports a value that is missing without an erasure. The caller decides when to run it.
  *
- * <p>A segment is replaced only after its successor is synced, because recovery writes the seal of the last segment
- * again in place.
+ * <p>A segment is replaced only after its successor is synced, because recovery rewrites the seal of the last segment
+ * in place.
  *
- * <p>Threading: any thread that does not hold the commit lock; one segment at a time.
+ * <p>Threading: thread-safe; one segment is rewritten at a time. The caller must not hold the commit lock.
  */
 public final class SegmentThinner {
     private static final Logger LOG = LoggerFactory.getLogger(SegmentThinner.class);
 
-    /** A rewrite frees at least this much, and a hundredth of the file. */
+    /** The minimum number of bytes that a rewrite must free. It must also free a hundredth of the file. */
     public static final long GAIN_MIN = 64 << 10;
 
-    /** Sealing the last segment for less would soon leave many small files. */
+    /**
+     * The minimum gain, in bytes, for which the active segment is sealed and rewritten without delay. A lower limit
+     * would soon leave many small files.
+     */
     public static final long PROMPT_SEAL_GAIN_MIN = 4 << 20;
 
-    /** What {@link #thin} returns if the disk has no room for the thin file. */
+    /** The result of {@link #thin} if the disk has too little free space for the new file. */
     public static final long NO_ROOM = -1;
 
     private final Ledger ledger;
@@ -45,21 +49,26 @@ public final class SegmentThinner {
     private final ErasedSpace space;
     private boolean stopped;
 
-    /** Whoever writes to the ledger. */
+    /** The ledger's writer, with which a rewrite must coordinate: the open database, or a restore. */
     public interface Owner {
-        /** Seals a segment and begins the next one, unless that has happened. */
+        /** Seals a segment and starts the next one, unless it is sealed already. */
         void seal(long number) throws IOException;
 
-        /** Keeps values from being overwritten until the result is closed. */
+        /** Prevents values from being overwritten until the result is closed. */
         Closeable pauseErasures();
 
-        /** Stops all writes, because nobody knows which file of a segment a crash would leave. */
+        /**
+         * Stops all writes. Called when a rename could not be synced, so that it is unknown whether the old or the new
+         * file would survive a crash.
+         */
         void fail(IOException cause);
 
-        /** Whether writes have stopped. */
+        /** Returns whether a failure has stopped all writes. */
         boolean hasFailed();
 
-        /** Is called while a segment is read. May throw {@link CancellationException}. */
+        /**
+         * Reports progress while a segment is being read. May throw {@link CancellationException} to abort the rewrite.
+         */
         void progress();
     }
 
@@ -72,12 +81,15 @@ public final class SegmentThinner {
         this.space = ledger.erasedSpace();
     }
 
-    /** Whether it pays to rewrite a file of this size. */
+    /** Returns whether freeing {@code gain} bytes justifies rewriting a file of {@code size} bytes. */
     public static boolean isWorthwhile(long gain, long size) {
         return gain >= Math.max(GAIN_MIN, size / 100);
     }
 
-    /** The length of a segment's file, without the zeros that are written ahead in the last one. */
+    /**
+     * Returns the length of a segment's file in bytes, excluding the preallocated zeros at the end of the active
+     * segment.
+     */
     public long storedSize(long number) throws IOException {
         BlockPlace end =
                 Objects.requireNonNullElse(ledger.head(), Ledger.GENESIS).place();
@@ -91,11 +103,11 @@ public final class SegmentThinner {
     }
 
     /**
-     * Removes what an interrupted rewrite has left, measures a segment, and rewrites it if that is worthwhile. Corrects
-     * its number in {@link ErasedSpace}, in memory.
+     * Removes the leftovers of an interrupted rewrite, measures the segment's reclaimable space, and rewrites it if
+     * that is worthwhile. Updates its estimate in {@link ErasedSpace}, without saving that.
      *
      * @param hasErasures false if the segment has no erased value, so that it need not be measured
-     * @return the number of bytes that were freed, or {@link #NO_ROOM}
+     * @return the number of bytes freed, or {@link #NO_ROOM}
      */
     public synchronized long thin(long number, boolean hasErasures) throws IOException {
         if (stopped) {
@@ -123,11 +135,12 @@ public final class SegmentThinner {
             }
         }
         if (!isWorthwhile(gain, size)) {
-            // Half of it, so that the next few erasures do not have the segment measured again.
+            // Set the estimate to half the measured gain, so that the next few erasures do not trigger another
+            // measurement.
             space.add(number, gain / 2 - hint);
             return 0;
         }
-        // This may use a part of the reserve, because it is the way out of a full disk.
+        // The rewrite may use half of the disk reserve, because it is a way to recover from a full disk.
         long needed = size - gain + options.diskReserve() / 2;
         if (fileSystem.usableSpace(path, needed) < needed) {
             return NO_ROOM;
@@ -138,7 +151,11 @@ public final class SegmentThinner {
         return gain;
     }
 
-    /** @param rewrite if not, it only removes what an interrupted rewrite has left */
+    /**
+     * Replaces a segment's file while erasures are paused, and then overwrites and deletes the other copy.
+     *
+     * @param rewrite if false, it only removes the leftovers of an interrupted rewrite
+     */
     private void replace(long number, SegmentReplacement writer, boolean rewrite) throws IOException {
         Closeable cleanUp = () -> {
             if (!owner.hasFailed()) {

@@ -39,25 +39,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Repairs a database that is not open: repairs its ledger from data that can be proved, and rebuilds what is derived
+ * Repairs a closed database: restores its ledger from data that can be authenticated, and rebuilds the files derived
  * from it.
- *
  * <ol>
- *   <li>If {@code ledger/} is empty, its volume may not be mounted. Without a copy, ask that and change nothing. With
- *       one, the report says how to undo a ledger on the wrong disk.
- *   <li>Repair a damaged ledger with {@link LedgerRepairer}. Headers and seals are restored from the surrounding data.
- *       Blocks are taken only from the given copy, and only if the blocks on both sides of the gap confirm them. All
- *       erasures are carried out again.
- *   <li>If blocks remain lost, stop. The report lists them, with the keys that the index still knows. The index is
- *       kept, because it could not be rebuilt.
- *   <li>Otherwise discard the index if it is damaged, or if the ledger was repaired, since an erasure may have to be
- *       repeated. Do the same with the ledger tree. Opening the database once rebuilds both.
+ *   <li>If {@code ledger/} is empty, its volume may not be mounted. Without a backup to repair from, say so and change
+ *       nothing. With one, proceed, and explain in the report how to undo a ledger that was written to the wrong disk.
+ *   <li>Repair a corrupt ledger with {@link LedgerRepairer}. Headers and seals are reconstructed from the surrounding
+ *       data. Blocks are taken only from the given backup, and only if the blocks on both sides of the gap confirm
+ *       them. All erasures are executed again.
+ *   <li>If blocks remain lost, stop. The report lists them, with the keys that the index still has. The index is kept,
+ *       because it could not be rebuilt.
+ *   <li>Otherwise discard the index if it is corrupt, or if the ledger was repaired, since an erasure may have to be
+ *       repeated. Do the same with the ledger's Merkle tree. Opening the database once rebuilds both.
  * </ol>
  *
- * <p>Replaced files are kept ({@link Quarantine}). Crashes: each segment is replaced atomically, and the manifest is
- * deleted before the files that it names. If a repair was interrupted, the next one completes it.
+ * <p>Replaced files are kept in {@link Quarantine}. Crashes: each segment is replaced atomically, and the manifest is
+ * deleted before the files that it lists. The next repair completes an interrupted one.
  *
- * <p>Threading: one thread.
+ * <p>Threading: not thread-safe.
  */
 public final class DatabaseRepair {
     private static final Logger LOG = LoggerFactory.getLogger(DatabaseRepair.class);
@@ -72,10 +71,13 @@ public final class DatabaseRepair {
             "was empty, and no volume is mounted there. If it has a volume of its own, the copy's blocks are now on the"
                     + " wrong disk. Then write nothing: empty ledger/ again, mount the volume, and run 'verify'";
 
-    /** The report names so many lost values. One lost segment can have the erasures of a million. */
+    /**
+     * The maximum number of lost values that the report lists individually. One lost segment can contain the erasures
+     * of a million values.
+     */
     private static final int VALUES_NAMED = 1000;
 
-    /** Opens a database and closes it. */
+    /** Opens a database and closes it again, which rebuilds any missing derived files. */
     @FunctionalInterface
     public interface Opener {
         void openAndClose(Path directory, Options options) throws IOException;
@@ -88,7 +90,9 @@ public final class DatabaseRepair {
     private final Opener opener;
     private final CopyProgress progress;
 
-    /** The damage found, by file relative to the data directory. */
+    /**
+     * The corruption that verification found: a description for each file, by its path relative to the data directory.
+     */
     private final Map<String, String> findings;
 
     private final List<RepairReport.Step> steps = new ArrayList<>();
@@ -97,7 +101,12 @@ public final class DatabaseRepair {
     private long bytesDone;
     private boolean erasuresAgain;
 
-    /** @param opener opens the repaired database once, which rebuilds the files derived from the ledger */
+    /**
+     * Prepares the repair of the database in {@code root}.
+     *
+     * @param copy the backup from which blocks may be taken, or null
+     * @param opener opens the repaired database once, which rebuilds the files derived from the ledger
+     */
     public DatabaseRepair(
             Path root,
             Options options,
@@ -124,19 +133,20 @@ public final class DatabaseRepair {
         boolean rebuild;
         List<Path> unfinished;
         try (DataDirectory data = DataDirectory.open(fileSystem, root, false, false)) {
-            // A repair replaces files that the verification in the background may have passed.
+            // Restart background verification, because the repair may replace files that it has already checked.
             delete(Scrubber.PROGRESS_FILE);
             unfinished = Quarantine.unfinished(fileSystem, root);
-            boolean mended = repairLedger(data, quarantine);
-            if (mended && empty && !fileSystem.isMountPoint(data.ledger())) {
+            boolean repaired = repairLedger(data, quarantine);
+            if (repaired && empty && !fileSystem.isMountPoint(data.ledger())) {
                 steps.add(new RepairReport.Step(LEDGER, MAYBE_WRONG_DISK));
             }
             if (!losses.isEmpty() || !notRepaired.isEmpty()) {
                 return ended(quarantine);
             }
             data.checkLock();
-            rebuild = discardDerived(data, quarantine, mended || !unfinished.isEmpty()) || erasuresAgain;
-            // The ledger is good except for the reported damage. Damage of other files does not prevent rebuilding.
+            rebuild = discardDerived(data, quarantine, repaired || !unfinished.isEmpty()) || erasuresAgain;
+            // Rebuild only if the ledger is now intact. Corruption of other files, which is listed below, does not
+            // prevent it.
             rebuild &= notRepaired.isEmpty();
             for (String file : findings.keySet()) {
                 if (!isLedger(file) && !isDerived(file)) {
@@ -155,7 +165,10 @@ public final class DatabaseRepair {
         return ended(quarantine);
     }
 
-    /** An empty ledger may be whole on a volume that is not mounted. Nothing tells that from one that is lost. */
+    /**
+     * Returns whether {@code ledger/} is missing or empty. An intact ledger on an unmounted volume looks the same as a
+     * lost one.
+     */
     private boolean isLedgerEmpty() throws IOException {
         try (DataDirectory data = DataDirectory.openBesideWriter(fileSystem, root)) {
             return !fileSystem.exists(data.ledger())
@@ -189,30 +202,31 @@ public final class DatabaseRepair {
     }
 
     /**
-     * Whether a file belongs to an index of fields or a proved table, which has a directory in that of the main index.
+     * Returns whether a file belongs to a secondary index or a proved table, each of which has a subdirectory of
+     * {@code index/}.
      */
-    private static boolean isOfFields(String file) {
+    private static boolean isInIndexSubdirectory(String file) {
         return file.startsWith(INDEX) && file.indexOf('/', INDEX.length()) > 0;
     }
 
-    /** Repairs a damaged ledger. Returns whether a segment was replaced. */
+    /** Repairs the ledger if verification found it corrupt. Returns whether a segment was replaced. */
     private boolean repairLedger(DataDirectory data, Quarantine quarantine) throws IOException {
-        boolean damaged = findings.keySet().stream().anyMatch(file -> isLedger(file) && !file.equals(HEAD));
-        if (!damaged) {
+        boolean corrupt = findings.keySet().stream().anyMatch(file -> isLedger(file) && !file.equals(HEAD));
+        if (!corrupt) {
             return false;
         }
         if (copy == null) {
             return repairLedger(data, quarantine, null);
         }
-        try (DataDirectory good = DataDirectory.open(fileSystem, copy, true, false)) {
-            return repairLedger(data, quarantine, good);
+        try (DataDirectory backup = DataDirectory.open(fileSystem, copy, true, false)) {
+            return repairLedger(data, quarantine, backup);
         }
     }
 
-    private boolean repairLedger(DataDirectory data, Quarantine quarantine, @Nullable DataDirectory good)
+    private boolean repairLedger(DataDirectory data, Quarantine quarantine, @Nullable DataDirectory backup)
             throws IOException {
         IndexVersion version = manifest(data);
-        LedgerId copyId = good == null ? null : Ledger.idOf(fileSystem, good.ledger());
+        LedgerId copyId = backup == null ? null : Ledger.idOf(fileSystem, backup.ledger());
         LedgerId id = Ledger.idOf(fileSystem, data.ledger());
         if (id == null) {
             id = version != null && version.ledgerId() != null ? version.ledgerId() : anchoredId(data);
@@ -220,19 +234,19 @@ public final class DatabaseRepair {
         if (id == null) {
             id = copyId;
         }
-        if (good != null && copyId == null) {
-            throw new BackupRefusedException(good.root() + " contains no readable segment of a ledger");
+        if (backup != null && copyId == null) {
+            throw new BackupRefusedException(backup.root() + " contains no readable segment of a ledger");
         }
-        if (good != null && !Objects.equals(copyId, id)) {
-            throw new BackupRefusedException(good.root() + " is a copy of ledger " + copyId + ", not of " + id);
+        if (backup != null && !Objects.equals(copyId, id)) {
+            throw new BackupRefusedException(backup.root() + " is a copy of ledger " + copyId + ", not of " + id);
         }
         if (id == null) {
             notRepaired.add(LEDGER + ": the id of the ledger is unknown, because no segment is readable");
             return false;
         }
-        LedgerRepairer.Result found = runRepairer(data, good, id, version, false);
-        if (good != null && !found.lost().isEmpty()) {
-            LedgerRepairer.Result other = runRepairer(data, good, id, version, true);
+        LedgerRepairer.Result found = runRepairer(data, backup, id, version, false);
+        if (backup != null && !found.lost().isEmpty()) {
+            LedgerRepairer.Result other = runRepairer(data, backup, id, version, true);
             found = other.lost().size() < found.lost().size() ? other : found;
         }
         for (SegmentRepairPlan plan : found.plans()) {
@@ -267,7 +281,7 @@ public final class DatabaseRepair {
         }
         for (long sequence : found.valuesLost().stream().limit(VALUES_NAMED).toArray()) {
             notRepaired.add("The value of sequence " + sequence + " is missing or altered, but no entry erases it"
-                    + (good == null
+                    + (backup == null
                             ? ""
                             : found.lost().isEmpty()
                                     ? ", and the copy does not contain it"
@@ -279,16 +293,19 @@ public final class DatabaseRepair {
         return !found.plans().isEmpty();
     }
 
-    /** A member gets the blocks that it lacks from the others. */
+    /**
+     * Returns whether this is a member of a cluster with other members, from which it will fetch the blocks that it
+     * lacks.
+     */
     private boolean hasOtherMembers() throws IOException {
         MemberList members = DataDirectory.belongsToMember(fileSystem, root) ? MemberList.read(fileSystem, root) : null;
         return members != null && members.addresses().size() > 1;
     }
 
     /**
-     * Makes the next open carry out all erasures again. The damage may be an erased value that reappeared, and a block
-     * from the copy may contain one. From here on, a crash cannot leave an erased value that is recorded as
-     * overwritten.
+     * Resets the erasure watermark in the manifest, so that the next open executes all erasures again. The corruption
+     * may be an erased value that reappeared, and a block from the backup may contain one. This precedes replacing any
+     * segment, so that a crash cannot leave such a value recorded as overwritten.
      */
     private void forgetErasures(DataDirectory data, @Nullable IndexVersion version) throws IOException {
         erasuresAgain = true;
@@ -299,7 +316,7 @@ public final class DatabaseRepair {
 
     private LedgerRepairer.Result runRepairer(
             DataDirectory data,
-            @Nullable DataDirectory good,
+            @Nullable DataDirectory backup,
             LedgerId id,
             @Nullable IndexVersion version,
             boolean copyFirst)
@@ -307,7 +324,7 @@ public final class DatabaseRepair {
         return new LedgerRepairer(
                         fileSystem,
                         data.ledger(),
-                        good == null ? null : good.ledger(),
+                        backup == null ? null : backup.ledger(),
                         id,
                         evidence(data, version, id),
                         anchor(data, id),
@@ -336,13 +353,16 @@ public final class DatabaseRepair {
         }
     }
 
-    /** The id of the ledger in the anchor, or null. */
+    /** Returns the ledger id of the checkpoint in {@code keys/ANCHOR}, or null if there is none. */
     private @Nullable LedgerId anchoredId(DataDirectory data) throws IOException {
         Checkpoint signed = AnchorFormat.readUnverified(fileSystem, data.keys());
         return signed == null ? null : signed.origin().ledgerId();
     }
 
-    /** The root of the newest signed checkpoint in the anchor, or null. */
+    /**
+     * Returns the tree size and root of the checkpoint in {@code keys/ANCHOR}; null if there is none, or it belongs to
+     * another ledger.
+     */
     private LedgerRepairer.@Nullable Anchor anchor(DataDirectory data, LedgerId id) throws IOException {
         Checkpoint signed = AnchorFormat.readUnverified(fileSystem, data.keys());
         return signed == null || !signed.origin().ledgerId().equals(id)
@@ -350,7 +370,10 @@ public final class DatabaseRepair {
                 : new LedgerRepairer.Anchor(signed.treeSize(), signed.root());
     }
 
-    /** Points of the ledger that are known to have been on disk. */
+    /**
+     * Returns the points that the ledger is known to have reached durably, according to the manifest and
+     * {@code ledger/HEAD}.
+     */
     private List<LedgerPoint> evidence(DataDirectory data, @Nullable IndexVersion version, LedgerId id)
             throws IOException {
         List<LedgerPoint> points = new ArrayList<>();
@@ -370,13 +393,13 @@ public final class DatabaseRepair {
     }
 
     /**
-     * Quarantines damaged derived files, so that opening the database rebuilds them.
+     * Quarantines or deletes corrupt derived files, so that opening the database rebuilds them.
      *
-     * @param all whether to discard all derived files
+     * @param all whether to discard the index and the Merkle tree even if they are not corrupt
      * @return whether there is anything to rebuild
      */
     private boolean discardDerived(DataDirectory data, Quarantine quarantine, boolean all) throws IOException {
-        List<String> damaged = new ArrayList<>();
+        List<String> corrupt = new ArrayList<>();
         for (String file : findings.keySet()) {
             if (file.startsWith(FrameIndexFile.DIRECTORY)) {
                 delete(file);
@@ -386,20 +409,20 @@ public final class DatabaseRepair {
                 delete(file);
                 steps.add(new RepairReport.Step(file, "moved to quarantine; the next flush writes it again"));
             } else if (isDerived(file)) {
-                damaged.add(file);
+                corrupt.add(file);
             }
         }
         boolean head = findings.containsKey(HEAD);
-        if (damaged.isEmpty() && !head && !all) {
+        if (corrupt.isEmpty() && !head && !all) {
             return false;
         }
         String manifest = INDEX + Manifest.FILE_NAME;
         IndexVersion version = manifest(data);
         LedgerId id = Ledger.idOf(fileSystem, data.ledger());
         LedgerPoint reached = version == null || !Objects.equals(id, version.ledgerId()) ? null : version.reached();
-        for (String file : damaged) {
-            if (isOfFields(file)) {
-                // Not kept: it may have parts of values that are erased later.
+        for (String file : corrupt) {
+            if (isInIndexSubdirectory(file)) {
+                // Delete it instead of quarantining it, because it may contain parts of values that are erased later.
                 String directory = file.substring(0, file.indexOf('/', INDEX.length()));
                 if (RunDirectories.isName(directory.substring(INDEX.length()))) {
                     RunDirectories.delete(fileSystem, root.resolve(directory));
@@ -414,13 +437,14 @@ public final class DatabaseRepair {
         if (head) {
             quarantine.keep(HEAD, findings.getOrDefault(HEAD, ""));
         }
-        boolean index = all || damaged.stream().anyMatch(file -> file.startsWith(INDEX) && !isOfFields(file));
+        boolean index =
+                all || corrupt.stream().anyMatch(file -> file.startsWith(INDEX) && !isInIndexSubdirectory(file));
         if (index) {
             quarantine.keep(manifest, "it describes the index that is rebuilt");
         }
         quarantine.report(report(quarantine), false);
-        // The manifest is evidence of how far the ledger was synced. Record that beside the ledger before the manifest
-        // is deleted.
+        // The manifest is evidence of how far the ledger was synced. Record that in ledger/HEAD before deleting the
+        // manifest.
         try (Ledger ledger = Ledger.open(
                 options.environment(),
                 data.ledger(),
@@ -438,14 +462,14 @@ public final class DatabaseRepair {
         }
         if (index) {
             delete(manifest);
-            damaged.stream().filter(file -> file.startsWith(INDEX)).forEach(this::rebuilt);
-            for (String file : damaged) {
+            corrupt.stream().filter(file -> file.startsWith(INDEX)).forEach(this::rebuilt);
+            for (String file : corrupt) {
                 if (file.startsWith(INDEX)) {
                     delete(file);
                 }
             }
         }
-        discardTree(damaged, all);
+        discardTree(corrupt, all);
         return true;
     }
 
@@ -453,14 +477,14 @@ public final class DatabaseRepair {
         steps.add(new RepairReport.Step(file, "moved to quarantine; the index was rebuilt from the ledger"));
     }
 
-    private void discardTree(List<String> damaged, boolean all) throws IOException {
-        boolean tree = all || damaged.stream().anyMatch(file -> file.startsWith(TREE));
+    private void discardTree(List<String> corrupt, boolean all) throws IOException {
+        boolean tree = all || corrupt.stream().anyMatch(file -> file.startsWith(TREE));
         Path directory = root.resolve(TREE);
         if (!tree || !fileSystem.exists(directory)) {
             return;
         }
         deleteBelow(directory);
-        for (String file : damaged) {
+        for (String file : corrupt) {
             if (file.startsWith(TREE)) {
                 steps.add(new RepairReport.Step(file, "moved to quarantine; the tree was rebuilt from the ledger"));
             }

@@ -22,7 +22,10 @@ import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Finds the keys of lost entries in the index, which knows the flushed ones. Skips damaged and missing files. */
+/**
+ * Looks up the keys of lost ledger entries in the index's SSTables, for the repair report. It finds only entries that
+ * were flushed, and skips corrupt or missing files.
+ */
 final class LostKeyFinder {
     private static final Logger LOG = LoggerFactory.getLogger(LostKeyFinder.class);
     private static final int CACHE_BYTES = 1 << 20;
@@ -36,7 +39,10 @@ final class LostKeyFinder {
         this.root = root;
     }
 
-    /** The keys of the entries from {@code from} inclusive to {@code to} exclusive, ordered by sequence. */
+    /**
+     * Returns the keys of the entries from sequence {@code from} (inclusive) to {@code to} (exclusive), ordered by
+     * sequence, and limited to the number that a report lists.
+     */
     List<RepairReport.LostKey> find(long from, long to) throws IOException {
         IndexVersion version;
         try {
@@ -64,7 +70,7 @@ final class LostKeyFinder {
         }
         try (Sstable table = Sstable.open(fileSystem, path, file.fileNumber(), new PageCache(CACHE_BYTES));
                 EntryCursor cursor = table.cursor()) {
-            for (boolean there = cursor.first(); there; there = cursor.next()) {
+            for (boolean valid = cursor.first(); valid; valid = cursor.next()) {
                 if (cursor.sequence() >= from && cursor.sequence() < to) {
                     add(cursor);
                 }

@@ -24,12 +24,14 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the files that a repair is about to replace. They are in {@code quarantine/<time>/} under their original paths,
- * together with {@code REPORT.json}, which records what was replaced, why, when, and from which copy. The files are
- * hard links if the file system supports them, else copies. They are on disk before anything is replaced. Nothing reads
- * them again, except for the report of an interrupted repair, which the next one completes.
+ * Preserves the files that a repair is about to replace, under their original paths in {@code quarantine/<time>/}. The
+ * file {@code REPORT.json} there records what was replaced, why, when, and from which backup.
  *
- * <p>Threading: one thread.
+ * <p>The files are hard links if the file system supports them, and otherwise copies. They are durable before anything
+ * is replaced. The database never reads them again, except for the report of an interrupted repair, which the next
+ * repair completes.
+ *
+ * <p>Threading: not thread-safe.
  */
 final class Quarantine {
     static final String REPORT = "REPORT.json";
@@ -47,8 +49,11 @@ final class Quarantine {
     private boolean begun;
 
     /**
+     * Chooses an unused quarantine directory, without creating it yet.
+     *
      * @param root the data directory
-     * @param copy the copy that blocks are taken from, or null
+     * @param micros the time of the repair, in microseconds since the epoch
+     * @param copy the backup from which blocks are taken, or null
      */
     Quarantine(FileSystem fileSystem, Path root, long micros, @Nullable Path copy) throws IOException {
         this.fileSystem = fileSystem;
@@ -65,17 +70,20 @@ final class Quarantine {
         this.directory = free;
     }
 
-    /** The directory, relative to the data directory; empty if nothing was kept. */
+    /** Returns the quarantine directory's path relative to the data directory; empty if it has not been created. */
     String name() {
         return begun ? root.relativize(directory).toString() : "";
     }
 
-    /** Whether anything was kept. */
+    /** Returns whether the quarantine directory has been created, for a file or a report. */
     boolean isBegun() {
         return begun;
     }
 
-    /** Creates a directory at or below this one, and syncs its name. */
+    /**
+     * Creates the quarantine directory or a directory below it, and syncs it and its ancestors up to the data
+     * directory.
+     */
     private void begin(Path below) throws IOException {
         begun = true;
         fileSystem.createDirectories(below);
@@ -85,7 +93,10 @@ final class Quarantine {
         fileSystem.syncDirectory(root);
     }
 
-    /** Keeps a file if it exists. */
+    /**
+     * Durably links or copies a file into the quarantine, unless it is missing or already there. The original stays in
+     * place.
+     */
     void keep(String file, String why) throws IOException {
         Path from = root.resolve(file);
         if (kept.containsKey(file) || !fileSystem.exists(from) || fileSystem.isDirectory(from)) {
@@ -101,7 +112,11 @@ final class Quarantine {
         kept.put(file, why);
     }
 
-    /** Writes the report, replacing an earlier version. */
+    /**
+     * Writes {@code REPORT.json}, replacing any earlier version.
+     *
+     * @param ended false while the repair is in progress, so that the next repair can detect an interruption
+     */
     void report(RepairReport report, boolean ended) throws IOException {
         begin(directory);
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
@@ -163,7 +178,7 @@ final class Quarantine {
         out.writeEndArray();
     }
 
-    /** The reports of interrupted repairs, which had begun to replace files. */
+    /** Returns the report files of the repairs that were interrupted after they had begun to replace files. */
     public static List<Path> unfinished(FileSystem fileSystem, Path root) throws IOException {
         Path all = root.resolve("quarantine");
         List<Path> found = new ArrayList<>();

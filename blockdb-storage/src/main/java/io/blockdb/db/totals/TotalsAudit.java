@@ -17,28 +17,35 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The part of verify that counts all totals again. It names one false entry of each table.
+ * The part of {@code verify} that recomputes all recorded totals, which are a table's cumulative entry and key counts
+ * at a block. It reports one wrong {@code _totals} entry per table.
  *
- * <p>One pass over a table's index serves all its totals, and none builds on another. The index has the entries of a
- * key together, so the pass remembers no keys. The index must have been compared with the ledger before.
+ * <p>One scan of a table in the index serves all its totals, and none is derived from another. A key's entries are
+ * adjacent in the index, so the scan need not remember keys. The index must have been verified against the ledger
+ * first.
  *
- * <p>Threading: one thread, for one run.
+ * <p>Threading: not thread-safe. Each instance performs one verification.
  */
 public final class TotalsAudit {
-    /** This many totals take about 10 MB of heap. A table with more gets further passes. */
+    /**
+     * The number of totals that one scan checks, which take about 10 MB of heap. A table with more is scanned again.
+     */
     private static final int TOTALS_PER_PASS = 100_000;
 
     private final LedgerState state;
     private final Map<TableName, Failure> failures = new LinkedHashMap<>();
 
-    /** The entry {@code sequence} says that the first {@code end} entries of the ledger have these totals. */
+    /**
+     * The {@code _totals} entry at {@code sequence}, which states the totals for the first {@code end} entries of the
+     * ledger.
+     */
     private record Recorded(long sequence, long end, Totals totals) {}
 
     private TotalsAudit(LedgerState state) {
         this.state = state;
     }
 
-    /** What is wrong with the totals of a ledger that is otherwise valid. */
+    /** Verifies the totals of a ledger that has passed the other checks, and returns the failures. */
     public static List<Failure> run(LedgerState state) throws IOException {
         return state.level() < TotalsTable.LEVEL ? List.of() : new TotalsAudit(state).run();
     }
@@ -48,9 +55,9 @@ public final class TotalsAudit {
         TableName table = TableName.DEFAULT;
         List<Recorded> uncompared = new ArrayList<>();
         byte[] lastKey = {};
-        Place place = TotalsCounter.place(state);
+        Place shardPosition = TotalsCounter.place(state);
         try (EntryCursor at = state.index().cursor(SystemTables.TOTALS)) {
-            for (boolean there = at.first(); there; there = at.next()) {
+            for (boolean valid = at.first(); valid; valid = at.next()) {
                 if (at.sequence() >= head.entries()) {
                     continue;
                 }
@@ -66,7 +73,7 @@ public final class TotalsAudit {
                         .pointAt(Math.min(totals.blocks(), head.blocks()))
                         .entries();
                 Recorded entry = new Recorded(at.sequence(), end, totals);
-                String misplaced = TotalsTable.misplaced(totals, place);
+                String misplaced = TotalsTable.misplaced(totals, shardPosition);
                 if (misplaced != null) {
                     report(table, entry, misplaced);
                 } else if (end > entry.sequence) {
@@ -83,27 +90,31 @@ public final class TotalsAudit {
         return List.copyOf(failures.values());
     }
 
-    /** @param recorded in the order of their blocks. No block is empty, so their ends differ */
+    /**
+     * Recounts a table's entries and keys in one scan, and reports the first of the recorded totals that differs.
+     *
+     * @param recorded in block order. No block is empty, so their ends are distinct
+     */
     private void compare(TableName table, List<Recorded> recorded) throws IOException {
         if (recorded.isEmpty()) {
             return;
         }
         long[] ends = recorded.stream().mapToLong(Recorded::end).toArray();
-        // What is new before each end. The last slot takes what no totals cover.
+        // Slot i counts what was added between ends i - 1 and i. The last slot counts what follows the last totals.
         long[] entries = new long[ends.length + 1];
         long[] keys = new long[ends.length + 1];
         try (EntryCursor at = state.index().cursor(table)) {
-            for (boolean there = at.first(); there; ) {
+            for (boolean valid = at.first(); valid; ) {
                 byte[] key = at.key();
                 int slot;
                 do {
                     slot = Math.abs(Arrays.binarySearch(ends, at.sequence()) + 1);
                     entries[slot]++;
-                    there = at.next();
-                } while (there
+                    valid = at.next();
+                } while (valid
                         && Arrays.equals(
                                 key, 0, key.length, at.keyArray(), at.keyOffset(), at.keyOffset() + at.keyLength()));
-                keys[slot]++; // The oldest entry of a key comes last.
+                keys[slot]++; // A key is new in the slot of its oldest entry, which the cursor visited last.
             }
         }
         for (int i = 0; i < ends.length; i++) {

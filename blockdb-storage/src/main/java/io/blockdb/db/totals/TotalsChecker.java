@@ -16,10 +16,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the totals at the bounds of a count that another member wants signed. One member alone can write totals. With
- * too many keys they would hide a correction, and the count of the writes would still be true.
+ * Checks the totals at both ends of an entry count before this member cosigns that count. One member can write totals
+ * on its own. If they overstated the number of keys, they would hide a correction (a write to an existing key),
+ * although the signed count of writes would be true.
  *
- * <p>Threading: any thread. One counts at a time.
+ * <p>Threading: thread-safe. One thread counts at a time.
  */
 public final class TotalsChecker {
     private static final int REMEMBERED_MAX = 64;
@@ -27,7 +28,10 @@ public final class TotalsChecker {
     private final LedgerState state;
     private final long stepsPerCall;
 
-    /** The newest count from each start, the oldest first. A repeated question continues it, also with a later end. */
+    /**
+     * The most recent counter for each table and starting block, in insertion order for eviction. A repeated request
+     * resumes it, even with a later end.
+     */
     private final Map<Start, TotalsCounter> newestCounts = new LinkedHashMap<>();
 
     private record Start(TableName table, long blocks) {}
@@ -38,11 +42,12 @@ public final class TotalsChecker {
     }
 
     /**
-     * Does nothing unless a checkpoint has a count, and this ledger has totals at both its bounds.
+     * Recounts the entries and keys between the totals at both ends of a checkpoint's entry count. Does nothing if the
+     * checkpoint has no count, or this ledger lacks either of those totals.
      *
-     * @param signed this ledger has all its blocks
-     * @throws CannotSignException if the totals differ by other numbers than this database counts
-     * @throws io.blockdb.db.CheckpointPendingException if another call must read the rest
+     * @param signed a checkpoint whose blocks this ledger already has
+     * @throws CannotSignException if the difference between the two totals does not match this member's own count
+     * @throws io.blockdb.db.CheckpointPendingException if the count is unfinished. Another call resumes it
      */
     public void requireTrue(Checkpoint signed) throws IOException {
         EntryCount count = EntryCount.in(signed);
@@ -80,7 +85,7 @@ public final class TotalsChecker {
         }
     }
 
-    /** The entries and keys that are new from a start to before block {@code end}. */
+    /** Counts the entries and new keys in the blocks from {@code start} (inclusive) to {@code end} (exclusive). */
     private synchronized Totals count(Start start, long end) throws IOException {
         TotalsCounter begun = newestCounts.get(start);
         Totals earlier = begun != null && begun.blocks() <= end

@@ -14,20 +14,21 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts the totals of a table at one block, from those at an earlier one. It reads only the parts of the index that
- * have newer entries. The index keeps every entry for ever, so a count can pause while the index changes.
+ * Computes a table's totals (its cumulative entry and key counts) at one block, starting from its totals at an earlier
+ * one. It reads only the parts of the index that contain newer entries. The index never drops an entry, so a count can
+ * be suspended and resumed while the index changes.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class TotalsCounter {
-    /** Looking a key up takes about as long as passing this many entries. */
+    /** The cost of one key lookup, in steps. One step is the cost of scanning one index entry. */
     private static final int STEPS_PER_LOOKUP = 16;
 
     private final LedgerState state;
     private final TableName table;
     private final long blocks;
 
-    /** The entries from this sequence to before {@link #end} are counted. */
+    /** The first sequence that is counted. {@link #end} is the exclusive upper bound. */
     private final long start;
 
     private final long end;
@@ -39,7 +40,7 @@ final class TotalsCounter {
 
     private byte @Nullable [] lastCountedKey;
 
-    /** Where the count continues. */
+    /** The key at which the scan resumes, together with {@link #nextSequence}. */
     private byte[] nextKey = {};
 
     private long nextSequence = Long.MAX_VALUE;
@@ -56,7 +57,7 @@ final class TotalsCounter {
         this.done = state.scanner().next(table, start) >= end;
     }
 
-    /** The place that the totals of a ledger must name. */
+    /** Returns this ledger's shard number and the number of shards, which its totals must state. */
     static Place place(LedgerState state) throws IOException {
         return Place.of(
                 new ReadView(state, state.entries(), 0, null).get(SystemTables.SHARDS, ShardsTable.key()),
@@ -68,15 +69,15 @@ final class TotalsCounter {
     }
 
     /**
-     * Continues the count, also after a failed read.
+     * Continues the count, and returns the totals once it is complete. It can be called again after an I/O error.
      *
-     * @param steps about how many entries of the index it may pass
-     * @throws CheckpointPendingException if another call must read the rest
+     * @param steps the work limit for this call, roughly in index entries scanned
+     * @throws CheckpointPendingException if the limit is reached first. Another call resumes the count
      */
     Totals count(long steps) throws IOException {
         if (!done) {
             try (EntryCursor at = state.index().cursorSince(table, start)) {
-                pass(at, steps);
+                scan(at, steps);
             }
             done = true;
         }
@@ -84,9 +85,9 @@ final class TotalsCounter {
         return new Totals(blocks, entries, keys, place.shard(), place.shards());
     }
 
-    private void pass(EntryCursor at, long steps) throws IOException {
+    private void scan(EntryCursor at, long steps) throws IOException {
         long left = steps;
-        for (boolean there = at.seek(nextKey, nextSequence); there; there = at.next()) {
+        for (boolean valid = at.seek(nextKey, nextSequence); valid; valid = at.next()) {
             if (left <= 0) {
                 throw new CheckpointPendingException(
                         "the count of the totals of table '" + table + "' at block " + (blocks - 1) + " is pending: "
@@ -100,7 +101,7 @@ final class TotalsCounter {
         }
     }
 
-    /** Counts an entry, and returns the steps that it took. */
+    /** Counts an entry, and its key if that is new. Returns the cost in steps. */
     private int add(byte[] key) throws IOException {
         boolean first = !Arrays.equals(key, lastCountedKey);
         if (first && (!hasEarlierBlocks || state.index().get(table, key, start - 1) == null)) {

@@ -29,20 +29,30 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes the totals of tables into the ledger. Only a request causes them, so ordinary writes pay nothing.
+ * Writes a table's totals, its cumulative entry and key counts at a block, to {@code _totals}. They are written only on
+ * request, so ordinary writes do no extra work.
  *
- * <p>Threading: any thread. One records at a time.
+ * <p>Threading: thread-safe. One thread records at a time.
  */
 public final class TotalsRecorder {
-    /** Passing this many entries of the index takes a few seconds, so a caller gets an answer before it gives up. */
+    /**
+     * The number of index entries that one call may scan. That takes a few seconds, so the caller gets a response
+     * before it times out.
+     */
     public static final long STEPS_PER_CALL = 8_000_000;
 
-    /** The readers of a table can cause this many entries at once, and then one for each {@link #PAUSE_NANOS}. */
+    /**
+     * The size of the token bucket that limits how many totals non-admins can record for a table. One token is added
+     * every {@link #PAUSE_NANOS}.
+     */
     public static final int READER_BURST = 60;
 
     private static final long PAUSE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    /** Totals stand for the present at most this long, and while at most so many entries follow their blocks. */
+    /**
+     * For how long recorded totals are treated as current, in microseconds. They also stop being current once more than
+     * {@link #PRESENT_ENTRIES_MAX} entries follow their blocks.
+     */
     private static final long PRESENT_MICROS = TimeUnit.MINUTES.toMicros(1);
 
     private static final int PRESENT_ENTRIES_MAX = 64;
@@ -54,13 +64,13 @@ public final class TotalsRecorder {
     private final Environment.Clock clock;
     private final long stepsPerCall;
 
-    /** The unfinished count of each table. */
+    /** The suspended count of each table, which the next call resumes. */
     private final Map<TableName, TotalsCounter> unfinishedCounts = new HashMap<>();
 
-    /** For each table, when its readers will have their whole burst again, by the clock's nanoseconds. */
+    /** For each table, when its token bucket for non-admins will be full again, in monotonic nanoseconds. */
     private final Map<TableName, Long> refilledAt = new HashMap<>();
 
-    /** Tells whether this ledger may get entries that no client has written. */
+    /** Decides whether the database may append entries of its own that need the given feature version. */
     @FunctionalInterface
     public interface Permission {
         boolean mayWrite(int level) throws IOException;
@@ -79,15 +89,18 @@ public final class TotalsRecorder {
         this.stepsPerCall = stepsPerCall;
     }
 
-    /** The sequence of the entry with a table's totals after this many blocks; -1 if readers see none. */
+    /**
+     * Returns the sequence of the entry with a table's totals after this many blocks; -1 if no such entry is visible.
+     */
     public long sequence(TableName table, long blocks) throws IOException {
         IndexHit hit = state.index().get(SystemTables.TOTALS, Totals.key(table, blocks), state.entries() - 1);
         return hit == null ? -1 : hit.sequence();
     }
 
     /**
-     * The number of blocks that a question without an end covers. Totals add blocks themselves. Recent ones are left
-     * out, or each repetition of a question would need new totals.
+     * Returns the block count at which a query without an end time ends. Recording totals itself appends blocks. If
+     * only such recent blocks follow the table's newest totals, they are excluded, or every repetition of the query
+     * would need new totals.
      */
     public long present(TableName table) throws IOException {
         var head = state.published();
@@ -107,13 +120,13 @@ public final class TotalsRecorder {
     }
 
     /**
-     * Finds or writes totals which show that a table has been idle until the ledger's newest block. They end just
-     * before that block, so that its time dates the proof. If they included it, their own block would, and an old copy
-     * would show today's date.
+     * Finds or writes totals which show that a table has been idle up to the ledger's newest block. They end just
+     * before that block, so that its timestamp dates the proof. If they included it, the totals' own block would date
+     * the proof, and an outdated copy of the ledger would show today's date.
      *
-     * @param known the table has no entry from this block to before {@code end}
-     * @param admin as for {@link #record}
-     * @return the number of blocks of the latest totals; {@code known} if there are no later ones, as while a long
+     * @param known a block count; the table has no entry in the blocks from this height up to {@code end} (exclusive)
+     * @param admin whether the caller is an administrator, and so exempt from the rate limit
+     * @return the block count of the latest totals; {@code known} if there are no later ones, such as while a long
      *     count is unfinished
      */
     public long recordIdle(TableName table, long known, long end, boolean admin) throws IOException {
@@ -122,7 +135,8 @@ public final class TotalsRecorder {
         if (newest.height() <= recorded) {
             return recorded;
         }
-        // Readers who save one record after another must not use up the totals that the proof of a period needs.
+        // Readers who save evidence for one record after another must not use up the tokens that the proof of a period
+        // needs.
         boolean recent = recorded > known && newest.timestamp() - timeOf(recorded) < PRESENT_MICROS;
         if (!admin && (recent || hasSpentHalfOfBurst(table))) {
             return recorded;
@@ -130,7 +144,7 @@ public final class TotalsRecorder {
         try {
             return record(table, newest.height(), newest.height(), admin) ? newest.height() : recorded;
         } catch (CheckpointPendingException e) {
-            // The evidence is valid without them, and only ends earlier. The next call continues the count.
+            // The evidence is valid without these totals, and only ends earlier. The next call resumes the count.
             return recorded;
         }
     }
@@ -139,7 +153,10 @@ public final class TotalsRecorder {
         return nanosUntilRefilled(table) >= READER_BURST / 2 * PAUSE_NANOS;
     }
 
-    /** The last block before {@code end}, not counting the few that requests for proofs have added after it. */
+    /**
+     * Returns the header of the last block before height {@code end}, skipping a few trailing blocks that only record
+     * totals or table roots.
+     */
     private BlockHeader newestWithoutProofs(long end) throws IOException {
         long last = state.ledger().pointAt(end).entries() - 1;
         long first = Math.max(0, last - PRESENT_ENTRIES_MAX);
@@ -159,20 +176,21 @@ public final class TotalsRecorder {
                 .timestamp();
     }
 
-    /** Whether an entry has totals, or raises the level as the first totals do. */
+    /** Returns whether an entry records totals, or raises the feature version, as the first totals do. */
     private static boolean isOfTotals(EntryLeaf leaf) {
         return leaf.isOf(SystemTables.TOTALS) || leaf.isOf(SystemTables.FORMAT);
     }
 
     /**
-     * Makes sure that the ledger has a table's totals at both bounds of a period.
+     * Ensures that the ledger has a table's totals at both ends of a period, writing them if necessary.
      *
-     * @param start the first block of the period
-     * @param end the block after its last one
-     * @param admin whether the caller administers the database. Others cannot raise the level of the rules, and have a
-     *     limit
+     * @param start the height of the period's first block
+     * @param end the height after its last block
+     * @param admin whether the caller is an administrator. Other callers cannot raise the feature version, and are
+     *     rate-limited
      * @return false if totals are missing, and cannot be written now
-     * @throws CheckpointPendingException if the table is large. The next call continues the count
+     * @throws CheckpointPendingException if the table is too large to count in one call. The next call resumes the
+     *     count
      */
     public synchronized boolean record(TableName table, long start, long end, boolean admin) throws IOException {
         long blocks = state.published().blocks();
@@ -214,7 +232,8 @@ public final class TotalsRecorder {
     }
 
     private void writeAll(TableName table, List<Long> bounds, boolean admin) throws IOException {
-        // The end of a repeated question moves with the ledger. Its count must not restart each time.
+        // Finish a suspended count first. The end of a repeated query moves with the ledger, so the count would
+        // otherwise restart each time.
         TotalsCounter begun = unfinishedCounts.remove(table);
         if (begun != null) {
             write(table, begun, admin);
@@ -243,7 +262,10 @@ public final class TotalsRecorder {
         writes.commit(List.of(new Operation.AddTotals(table, totals)));
     }
 
-    /** The recorded totals with the most blocks, up to a limit. */
+    /**
+     * Returns the table's latest recorded totals that cover at most {@code blocksMax} blocks; {@link Totals#NONE} if
+     * there are none.
+     */
     private Totals newest(TableName table, long blocksMax) throws IOException {
         try (EntryCursor at = state.index().cursor(SystemTables.TOTALS)) {
             return at.seekBefore(Totals.key(table, blocksMax + 1), Long.MAX_VALUE)
@@ -253,7 +275,7 @@ public final class TotalsRecorder {
         }
     }
 
-    /** The totals at which a cursor of the index stands. */
+    /** Parses the totals at the position of a cursor over {@code _totals}. */
     static Totals read(LedgerState state, EntryCursor at) throws IOException {
         return TotalsTable.parse(IndexValue.decode(at).read(state.ledger()));
     }

@@ -1,7 +1,11 @@
 /**
- * The totals of tables, from which evidence proves that a period is complete. {@code TotalsRecorder} writes them when
- * somebody asks, and {@code TotalsCounter} counts for it. {@code TotalsChecker} counts again before another member
- * signs, and {@code TotalsAudit} for verify.
+ * Records and checks <i>totals</i>: a table's cumulative counts of entries and distinct keys at a given block, stored
+ * in {@code _totals}. The difference between two totals lets an evidence file prove that it includes every write of a
+ * period.
+ *
+ * <p>{@code TotalsRecorder} writes totals on request, and {@code TotalsCounter} computes them from the index. The
+ * ledger accepts the numbers unchecked. So {@code TotalsChecker} recounts them before another member cosigns an entry
+ * count, and {@code TotalsAudit} recomputes all of them for the verify command.
  */
 @NullMarked
 package io.blockdb.db.totals;

@@ -19,10 +19,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Threads that check blocks and files independently of each other. Results are returned in the order of submission. The
- * number of waiting batches is limited, which bounds the memory.
+ * A thread pool that checks blocks and files in parallel, and delivers the results in the order of submission. The
+ * number of batches in flight is limited, which bounds the memory.
  *
- * <p>Threading: used by one thread.
+ * <p>Threading: only one thread may submit work and receive results.
  */
 final class AuditPool implements AutoCloseable {
     private final ExecutorService executor;
@@ -32,20 +32,25 @@ final class AuditPool implements AutoCloseable {
     private final List<BlockAudit> made = new ArrayList<>();
     private final Deque<Future<List<Result>>> waiting = new ArrayDeque<>();
 
-    /** A step, and the result of its check if it is a block. */
+    /**
+     * One item of the ledger scan, with the result of checking it; {@code block} is null if the item is not a block.
+     */
     record Result(LedgerScanStep step, @Nullable AuditedBlock block) {}
 
-    /** Receives results. */
+    /** Receives the results of one batch, on the submitting thread. */
     @FunctionalInterface
     interface ResultConsumer {
         void accept(List<Result> results) throws IOException;
     }
 
     /**
-     * @param threads number of threads, at least 1
-     * @param audits creates the object that checks blocks; called once for each thread
+     * Creates the pool.
+     *
+     * @param threads the number of threads, at least 1
+     * @param inBackground whether the threads get the lowest priority
+     * @param audits creates a block checker; called at most once per thread
      */
-    @SuppressWarnings("ThreadPriorityCheck") // The priority is only a hint; Pace limits the speed.
+    @SuppressWarnings("ThreadPriorityCheck") // The priority is only a hint; ReadThrottle limits the speed.
     AuditPool(int threads, boolean inBackground, Supplier<BlockAudit> audits) {
         AtomicInteger number = new AtomicInteger();
         this.executor = Executors.newFixedThreadPool(threads, task -> {
@@ -58,7 +63,10 @@ final class AuditPool implements AutoCloseable {
         this.audits = audits;
     }
 
-    /** Submits a batch. If too many batches wait, returns the results of older ones first. */
+    /**
+     * Submits a batch for checking. If too many batches are in flight, it first waits for the oldest ones, and passes
+     * their results to the consumer.
+     */
     void submit(List<LedgerScanStep> steps, ResultConsumer consumer) throws IOException {
         while (waiting.size() >= waitingMax) {
             consumer.accept(get(waiting.remove()));
@@ -66,7 +74,7 @@ final class AuditPool implements AutoCloseable {
         waiting.add(executor.submit(() -> check(steps)));
     }
 
-    /** Returns the results of all submitted batches. */
+    /** Waits for all submitted batches, and passes their results to the consumer in order. */
     void drain(ResultConsumer consumer) throws IOException {
         while (!waiting.isEmpty()) {
             consumer.accept(get(waiting.remove()));
@@ -90,7 +98,7 @@ final class AuditPool implements AutoCloseable {
         return results;
     }
 
-    /** Moves the sums of all threads to a total. No batch may be waiting. */
+    /** Adds the entry hash sums of all threads to {@code total}, and resets them. No batch may be in flight. */
     void moveSumsTo(EntrySums total) {
         synchronized (made) {
             made.forEach(audit -> audit.sums().moveTo(total));
@@ -103,7 +111,7 @@ final class AuditPool implements AutoCloseable {
         void take(T result) throws IOException;
     }
 
-    /** Runs tasks in parallel and returns their results in order. */
+    /** Runs tasks in parallel, and passes their results to the sink in the order of the list. */
     <T> void all(List<Callable<T>> tasks, Sink<T> sink) throws IOException {
         List<Future<T>> futures = new ArrayList<>();
         for (Callable<T> task : tasks) {
@@ -143,7 +151,7 @@ final class AuditPool implements AutoCloseable {
         }
     }
 
-    /** Ends the threads and cancels their work. */
+    /** Interrupts the threads, and waits until they have ended. */
     @Override
     public void close() {
         executor.shutdownNow();

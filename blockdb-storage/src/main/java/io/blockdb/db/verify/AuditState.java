@@ -10,51 +10,64 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a verification has learned so far, and needs in order to go on. The verification in the background stores it
- * ({@link ScrubFile}), but only while it has found no damage.
+ * The accumulated state of a verification, from which it can be resumed. Background verification saves it in a
+ * {@link ScrubFile}, but only as long as it has found no corruption.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class AuditState {
-    /** The key of the {@link EntryHash}es. */
+    /** The random SipHash key for this verification's {@link EntryHash}es. */
     final byte[] hashKey;
 
-    /** Erasures with an entry below this sequence were carried out when the verification began. */
+    /**
+     * The erasure watermark in the manifest when the verification began: every erasure with a lower sequence was
+     * complete.
+     */
     final long erasuresDoneThrough;
 
-    /** The sums of the ledger before {@link #point}. Their end says which entries are compared with the index. */
+    /**
+     * The hash sums of the ledger's entries before {@link #point}. Their {@link EntrySums#end} limits which entries are
+     * compared with the index.
+     */
     final EntrySums ledgerSums;
 
-    /** The sums of the index up to {@link #indexKey}. */
+    /** The hash sums of the index entries up to and including {@link #indexKey}. */
     final EntrySums indexSums;
 
-    /** The values that an entry erases. */
+    /** The sequences of the values for which an entry in {@code _erasures} has been read. */
     final SequenceSet erased = new SequenceSet();
 
-    /** The values that are marked as erased, until the entry that erases them is read. */
+    /**
+     * The sequences of the values that are overwritten on disk, but whose entry in {@code _erasures} has not been read
+     * yet.
+     */
     final SequenceSet missing = new SequenceSet();
 
-    /** The entries of system tables on which the rules for later entries depend. */
+    /** The sequences of the system table entries that define the validation rules for later entries. */
     final SequenceSet ruleEntries = new SequenceSet();
 
-    /** The entries that have prepared the transactions that are still open. */
+    /** The sequences of the entries that prepared cross-shard transactions which are still unresolved. */
     SequenceSet openParts = new SequenceSet();
 
-    /** The tables that have entries, without system tables. */
+    /** The tables that have entries, excluding system tables. */
     Set<TableName> usedTables = Set.of();
 
-    /** The blocks before it were checked, or are outside the scope. */
+    /** The point at which verification resumes. Earlier blocks have been checked, or are outside the scope. */
     LedgerPoint point;
 
-    /** As {@link TreeAudit#openHashes}, at the point. */
+    /** The frontier of the ledger's Merkle tree at {@link #point}, as returned by {@link TreeAudit#openHashes}. */
     List<Hash> treeHashes = List.of();
 
-    /** The last index key that was read, or null before the first. */
+    /** The inclusive upper bound of the index keys that have been read; null if none has. */
     byte @Nullable [] indexKey;
 
     long bytesDone;
 
-    /** @param entriesEnd the entries below this sequence are compared with the index */
+    /**
+     * Creates the state of a verification that starts at {@code point}.
+     *
+     * @param entriesEnd the entries below this sequence are compared with the index
+     */
     AuditState(byte[] hashKey, long erasuresDoneThrough, long entriesEnd, LedgerPoint point) {
         this.hashKey = hashKey;
         this.erasuresDoneThrough = erasuresDoneThrough;

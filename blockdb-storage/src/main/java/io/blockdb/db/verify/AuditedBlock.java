@@ -9,23 +9,27 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of checking one block with {@link BlockAudit}. Threading: passed from the thread that created it to one
- * other.
+ * The result of checking one block with {@link BlockAudit}.
+ *
+ * <p>Threading: handed from the thread that created it to one other thread.
  */
 final class AuditedBlock {
     final RawBlock raw;
-    /** Null if the block cannot be read. */
+    /** The decoded block; null if it cannot be decoded. */
     final @Nullable LedgerBlock block;
-    /** Why the block cannot be read, or null. */
+    /** Why the block cannot be decoded, or null. */
     final @Nullable CorruptionException unreadable;
 
     final List<Problem> problems = new ArrayList<>(0);
     final List<TableUsage> uses = new ArrayList<>(2);
-    /** Sequences of entries whose values are missing because they are marked as erased. */
+    /** The sequences of the entries whose values are marked as erased on disk. */
     final List<Long> erased = new ArrayList<>(0);
-    /** Number of entries within the scope. */
+    /** The number of the block's entries that are within the verification's scope. */
     int covered;
-    /** Whether the block has entries of system tables that change the rules for other entries. */
+    /**
+     * Whether the block has system table entries that may change the validation rules, so that its entries must be
+     * checked one by one.
+     */
     boolean changesRules;
 
     AuditedBlock(RawBlock raw, @Nullable LedgerBlock block, @Nullable CorruptionException unreadable) {
@@ -35,10 +39,10 @@ final class AuditedBlock {
     }
 
     /**
-     * Damage in a readable block.
+     * Corruption within a block that could be decoded.
      *
-     * @param sequence sequence of the damaged entry, or -1
-     * @param inErasable whether the damage is in the frame of a value that can be erased
+     * @param sequence the sequence of the corrupt entry, or -1 if the block as a whole is affected
+     * @param inErasable whether the entry's value is erasable, so that an erasure in progress may explain the finding
      */
     record Problem(
             CorruptionException damage,
@@ -47,7 +51,10 @@ final class AuditedBlock {
             byte @Nullable [] key,
             boolean inErasable) {}
 
-    /** How the block uses a client's table. Each number is the index of the first entry that does it, or -1. */
+    /**
+     * The kinds of writes that the block makes to one user table. Each field is the index of the first delete, entry
+     * with an expiry, or put without a salt; -1 if there is none.
+     */
     static final class TableUsage {
         final TableName table;
         int delete = -1;

@@ -14,17 +14,18 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks a block independently of others: checksums, the digest of every value, the hash of every entry, the root, and
- * the rules of LEDGER.md that concern a single entry. Also sums up what the index must contain.
+ * Checks a block independently of all others: its checksums, value digests, entry hashes and Merkle root, and the rules
+ * of docs/internals/LEDGER.md that concern a single entry. It also sums the hashes of the index entries that the block
+ * should produce.
  *
- * <p>Threading: one thread at a time. Each thread has its own object.
+ * <p>Threading: not thread-safe. Each worker thread uses its own instance.
  */
 final class BlockAudit {
     private final VerifyScope scope;
     private final EntrySums sums;
     private final EntryHash hash;
 
-    /** The tables of recent entries, newest first. Most blocks use only a few tables. */
+    /** A cache of the most recently parsed table names, newest first. Most blocks use only a few tables. */
     private final TableName[] recent = {TableName.DEFAULT, SystemTables.REQUESTS, SystemTables.TABLES};
 
     BlockAudit(VerifyScope scope, EntrySums sums, EntryHash hash) {
@@ -37,7 +38,11 @@ final class BlockAudit {
         return sums;
     }
 
-    /** @throws io.blockdb.base.UnsupportedFormatException if the block has a newer format */
+    /**
+     * Decodes and checks a block. Corruption is reported in the result, not thrown.
+     *
+     * @throws io.blockdb.base.UnsupportedFormatException if the block has a newer format
+     */
     AuditedBlock check(RawBlock raw) throws IOException {
         LedgerBlock block;
         try {
@@ -47,7 +52,8 @@ final class BlockAudit {
         }
         block.hash();
         AuditedBlock audited = new AuditedBlock(raw, block, null);
-        // The first block contains the ledger's first key, which is needed to check the signatures of checkpoints.
+        // Even a quick verification reads the entries of block 0, because the ledger's first key is needed to check the
+        // signatures of checkpoints.
         if (!scope.quick() || block.header().height() == 0) {
             checkEntries(block, audited);
         }
@@ -70,7 +76,7 @@ final class BlockAudit {
             if (table.isSystem()) {
                 checkSystemEntry(block, audited, i, leaf, table);
             } else {
-                note(audited, i, leaf, table);
+                recordUsage(audited, i, leaf, table);
             }
             if (scope.covers(table, block.array(), leaf.keyOffset(), leaf.keyLength())) {
                 any = true;
@@ -103,7 +109,11 @@ final class BlockAudit {
         return table;
     }
 
-    /** @param confirmed whether the value is already known to match its digest */
+    /**
+     * Checks an entry's value against its digest, and adds the expected index entry to the sums.
+     *
+     * @param confirmed whether the value is already known to match its digest
+     */
     private void checkEntry(
             LedgerBlock block, AuditedBlock audited, int number, EntryLeaf leaf, TableName table, boolean confirmed)
             throws IOException {
@@ -130,18 +140,18 @@ final class BlockAudit {
             audited.problems.add(problem(e, sequence, leaf, table));
         }
         if (sequence < sums.end()) {
-            ValueLocation place = block.valuePlace(number);
-            hash.ofLedger(table, leaf, block.array(), sequence, value, place);
+            ValueLocation location = block.valuePlace(number);
+            hash.ofLedger(table, leaf, block.array(), sequence, value, location);
             sums.add(sequence, hash);
         }
     }
 
     private static AuditedBlock.Problem problem(
-            CorruptionException damage, long sequence, EntryLeaf leaf, TableName table) {
-        return new AuditedBlock.Problem(damage, sequence, table, leaf.key(), leaf.saltLength() > 0);
+            CorruptionException corruption, long sequence, EntryLeaf leaf, TableName table) {
+        return new AuditedBlock.Problem(corruption, sequence, table, leaf.key(), leaf.saltLength() > 0);
     }
 
-    private static void note(AuditedBlock audited, int number, EntryLeaf leaf, TableName table) {
+    private static void recordUsage(AuditedBlock audited, int number, EntryLeaf leaf, TableName table) {
         AuditedBlock.TableUsage usage = null;
         for (int i = 0; i < audited.uses.size() && usage == null; i++) {
             AuditedBlock.TableUsage known = audited.uses.get(i);
@@ -187,7 +197,10 @@ final class BlockAudit {
         }
     }
 
-    /** What is wrong with the entry of a request id, or null. Its batch determines all of its content. */
+    /**
+     * Returns what is wrong with an entry that records a request id, or null. The rest of its batch and its block
+     * determine its content.
+     */
     private static @Nullable String problemOfRequest(LedgerBlock block, int number, EntryLeaf leaf)
             throws CorruptionException {
         byte[] author = SystemTables.requestKey(leaf.author(), new byte[0]);

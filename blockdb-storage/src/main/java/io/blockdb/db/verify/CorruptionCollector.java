@@ -6,13 +6,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Collects the findings of a verification, up to a limit, in the order of the report: damage of the ledger comes before
- * damage of files that are derived from it.
+ * Collects the failures and notes of a verification, up to a limit, in the order in which they are added. Callers add
+ * corruption of the ledger before that of the files derived from it.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class CorruptionCollector {
-    /** The most failures in a report. Further ones are only counted. */
+    /** The maximum number of failures, and of notes, in a report. Further failures are only counted. */
     static final int MAX = 1000;
 
     private final List<Failure> failures = new ArrayList<>();
@@ -27,23 +27,23 @@ final class CorruptionCollector {
         }
     }
 
-    void add(CorruptionException damage, long height) {
-        add(new Failure(damage.file(), damage.offset(), height, damage.reason()));
+    void add(CorruptionException corruption, long height) {
+        add(new Failure(corruption.file(), corruption.offset(), height, corruption.reason()));
     }
 
-    /** Counts failures for which the report has no room. */
+    /** Counts failures that are left out of the report. */
     void omit(long count) {
         omitted += count;
     }
 
-    /** Adds the findings of another collector. */
+    /** Adds the failures and notes of another collector. */
     void addAll(CorruptionCollector other) {
         other.failures.forEach(this::add);
         other.notes.forEach(this::note);
         omitted += other.omitted;
     }
 
-    /** Removes a failure that turned out to be wrong. */
+    /** Removes a failure that turned out to be a false alarm. */
     void withdraw(Failure failure) {
         if (!failures.remove(failure)) {
             omitted--;
@@ -60,7 +60,7 @@ final class CorruptionCollector {
         return failures.isEmpty();
     }
 
-    /** Whether a segment of the ledger is damaged. */
+    /** Returns whether any collected failure concerns a segment of the ledger. */
     boolean ofLedger() {
         return failures.stream().anyMatch(failure -> failure.file().matches("ledger/(.*\\.seg)?"));
     }

@@ -11,11 +11,11 @@ import java.nio.ByteOrder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hashes an entry, as the index must contain it, to 128 bits: SipHash-2-4-128 of its sequence, index key and index
- * value, with a random key. Sums of such hashes are equal only if the same entries were added, in any order. Without
- * the key, nobody can construct other entries with the same sum.
+ * Computes the 128-bit hash of an index entry: SipHash-2-4-128 of its sequence, index key and index value, under a
+ * random key. The sum of such hashes is a multiset hash, which compares two sets of entries regardless of their order.
+ * Without the key, nobody can construct different entries with the same sum.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe. The result stays in {@link #high} and {@link #low} until the next call.
  */
 final class EntryHash {
     static final int KEY_LENGTH = 16;
@@ -35,23 +35,23 @@ final class EntryHash {
         this.k1 = (long) LONG.get(key, 8);
     }
 
-    /** Hashes what the index must contain for an entry of the ledger. */
+    /** Hashes the index entry that should exist for an entry of the ledger. */
     void ofLedger(
             TableName table,
             EntryLeaf leaf,
             byte[] leafArray,
             long sequence,
             byte @Nullable [] value,
-            @Nullable ValueLocation place) {
+            @Nullable ValueLocation location) {
         begin(sequence, table.indexPrefixLength() + leaf.keyLength());
         int at = message.grow(table.utf8Length());
         table.copyUtf8To(message.array(), at);
         message.u8(0).bytes(leafArray, leaf.keyOffset(), leaf.keyLength());
-        IndexValue.encode(message, leaf.kind(), leaf.expiresAt(), value == null ? NO_VALUE : value, place);
+        IndexValue.encode(message, leaf.kind(), leaf.expiresAt(), value == null ? NO_VALUE : value, location);
         sipMessage();
     }
 
-    /** Hashes an entry of the index. */
+    /** Hashes an entry that was read from the index. */
     void ofIndex(byte[] key, int keyOffset, int keyLength, long sequence, byte[] value, int offset, int length) {
         begin(sequence, keyLength);
         message.bytes(key, keyOffset, keyLength).bytes(value, offset, length);

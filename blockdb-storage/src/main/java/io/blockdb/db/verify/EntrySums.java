@@ -9,15 +9,15 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Sums of {@link EntryHash}es, independent of the order of the entries. There is one sum for each of up to 4096 ranges
- * of sequences. Two sets of entries are equal if all their sums are. If not, the sums show in which ranges they differ.
+ * Order-independent sums of {@link EntryHash}es, one for each of up to 4096 ranges of sequences. Two sets of entries
+ * are equal if all their sums are. Otherwise the sums show in which ranges the sets differ.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class EntrySums {
-    private static final int STRETCHES_MAX = 4096;
+    private static final int RANGES_MAX = 4096;
 
-    /** Entries with this sequence or a greater one are not added. */
+    /** The exclusive upper bound of the sequences that callers may add. */
     private final long end;
 
     private final int shift;
@@ -28,14 +28,14 @@ final class EntrySums {
     EntrySums(long end) {
         this.end = end;
         int bits = 0;
-        while (end >> bits >= STRETCHES_MAX) {
+        while (end >> bits >= RANGES_MAX) {
             bits++;
         }
         this.shift = bits;
-        int stretches = (int) (end >> bits) + 1;
-        this.high = new long[stretches];
-        this.low = new long[stretches];
-        this.count = new long[stretches];
+        int ranges = (int) (end >> bits) + 1;
+        this.high = new long[ranges];
+        this.low = new long[ranges];
+        this.count = new long[ranges];
     }
 
     long end() {
@@ -53,12 +53,12 @@ final class EntrySums {
         return (int) (sequence >> shift);
     }
 
-    /** The first sequence of a range. */
-    long begin(int stretch) {
-        return (long) stretch << shift;
+    /** Returns the first sequence of the range with this index. */
+    long begin(int range) {
+        return (long) range << shift;
     }
 
-    /** Adds these sums to others with the same end, and sets them to zero. */
+    /** Adds these sums to {@code other}, which must have the same end, and resets them to zero. */
     void moveTo(EntrySums other) {
         for (int i = 0; i < count.length; i++) {
             other.count[i] += count[i];
@@ -77,7 +77,7 @@ final class EntrySums {
         }
     }
 
-    /** Reads what {@link #encode} has written for the same end. These sums must be zero. */
+    /** Reads sums that {@link #encode} wrote from an instance with the same end. This instance must be empty. */
     void decode(ByteReader in) throws CorruptionException {
         for (int i = 0; i < count.length; i++) {
             count[i] = in.varint();
@@ -88,7 +88,7 @@ final class EntrySums {
         }
     }
 
-    /** The ranges that differ. */
+    /** Returns the indexes of the ranges whose sums differ from those in {@code other}, in ascending order. */
     List<Integer> differing(EntrySums other) {
         List<Integer> differing = new ArrayList<>();
         for (int i = 0; i < count.length; i++) {

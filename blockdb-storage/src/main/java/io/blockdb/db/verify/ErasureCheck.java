@@ -31,60 +31,66 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares erased values with the entries of {@code _erasures}, in both directions. An erased value without an entry is
- * damage, and so is a value that still exists although its erasure was recorded as carried out. Overwriting a value is
- * not atomic. While an erasure is pending, a mixture of old and overwritten bytes in the value's frame is not damage.
+ * Cross-checks the overwritten values in the ledger against the entries of {@code _erasures}. A value that is missing
+ * without an erasure is corruption, and so is a value that still exists although its erasure is recorded as complete.
  *
- * <p>An erasure is pending unless the sequence of its entry is below the one that the manifest records as carried out.
- * Only this class knows that rule.
+ * <p>An erasure is complete if its sequence is below the watermark in the manifest, and otherwise pending. Overwriting
+ * is not atomic, so while an erasure is pending, a mixture of old and new bytes in the value's frame is not corruption.
  *
- * <p>Threading: one thread at a time. Memory: two bits for each entry near an erased value. The places of failures are
- * looked up in the ledger again.
+ * <p>Memory: two bits for each entry near an erased value. The locations of failures are not stored, but looked up in
+ * the ledger again.
+ *
+ * <p>Threading: not thread-safe.
  */
 final class ErasureCheck implements SystemTableHistory.Erasures {
-    /** No erasure may break what this has. */
+    /** The history of the retention rules and legal holds, which no erasure may have violated. */
     final RetentionHistory retention = new RetentionHistory();
 
-    private final CorruptionCollector damages;
+    private final CorruptionCollector findings;
     private final Ledger ledger;
-    /** Erasures with an entry below this sequence were carried out. */
+    /** The manifest's watermark: every erasure with a lower sequence is recorded as complete. */
     private final long doneThrough;
 
-    /** Null if only a part of the database is verified. */
+    /** Checks each erasure against the entry that it erases; null if only part of the database is being verified. */
     private final @Nullable ErasureTargetAudit targets;
 
-    /** The sets of the same names in the {@link AuditState}. */
+    /**
+     * The sequences of the values for which an erasure has been read. This set and {@link #missing} belong to the
+     * {@link AuditState}.
+     */
     private final SequenceSet erased;
 
     private final SequenceSet missing;
 
-    /** The values that only entries after the verified blocks erase. */
+    /** The sequences of the values whose erasure comes after the verified blocks. */
     private final SequenceSet erasedLater = new SequenceSet();
 
-    /** Damage in the frames of values that can be erased. */
+    /** Failures in the frames of erasable values. Each is reported unless a pending erasure explains it. */
     private final List<Failure> doubtful = new ArrayList<>();
 
-    /** The sequences of these values. */
+    /** The sequences of the values in {@link #doubtful}. */
     private final SequenceSet doubted = new SequenceSet();
 
-    /** Those of them whose erasure is pending. */
+    /** The sequences in {@link #doubted} whose erasure is pending. */
     private final SequenceSet pending = new SequenceSet();
 
-    /** The entries that erase a value again, each with the sequence of that value. */
+    /**
+     * The erasures of values that were erased before, which are invalid. Maps each one's sequence to that of the value.
+     */
     private final NavigableMap<Long, Long> repeated = new TreeMap<>();
 
-    /** The time of the block whose entries are being added. */
+    /** The timestamp of the block whose entries are being added, in microseconds since the epoch. */
     private long timestamp;
 
-    /** Reads the verified blocks from the disk once more, also those after damage. */
+    /** Rereads the verified blocks from disk, including those after a corrupt one. */
     @FunctionalInterface
     interface Rescan {
-        /** Ends when the predicate returns false. */
+        /** Passes each readable block to the predicate, until that returns false. */
         void forEach(Predicate<LedgerBlock> goOn) throws IOException;
     }
 
-    ErasureCheck(CorruptionCollector damages, Ledger ledger, VerifyScope scope, AuditState state) {
-        this.damages = damages;
+    ErasureCheck(CorruptionCollector findings, Ledger ledger, VerifyScope scope, AuditState state) {
+        this.findings = findings;
         this.ledger = ledger;
         this.doneThrough = state.erasuresDoneThrough;
         this.erased = state.erased;
@@ -92,7 +98,7 @@ final class ErasureCheck implements SystemTableHistory.Erasures {
         this.targets = scope.isWhole() ? new ErasureTargetAudit(ledger, retention) : null;
     }
 
-    /** Takes the values of the next block that are marked as erased. Call it before the block's entries are added. */
+    /** Records which values of the next block are overwritten on disk. Call it before adding the block's entries. */
     void beginBlock(AuditedBlock audited, LedgerBlock block) throws IOException {
         if (targets != null) {
             targets.checkIfFull();
@@ -118,7 +124,7 @@ final class ErasureCheck implements SystemTableHistory.Erasures {
         } else if (repeated.size() < CorruptionCollector.MAX) {
             repeated.put(sequence, target);
         } else {
-            damages.omit(1);
+            findings.omit(1);
         }
         return null;
     }
@@ -133,26 +139,31 @@ final class ErasureCheck implements SystemTableHistory.Erasures {
                 : null;
     }
 
-    /** Handles the first entry that erases a value. */
+    /**
+     * Processes the first erasure of the value at sequence {@code target}.
+     *
+     * @param marked whether that value is overwritten on disk
+     * @param rulesKnown whether the retention rules and legal holds before the erasure have been read
+     */
     private void explain(long target, byte[] value, long sequence, boolean marked, boolean rulesKnown) {
         boolean done = sequence < doneThrough;
-        boolean damaged = doubted.contains(target);
-        if (damaged && !done) {
+        boolean corrupt = doubted.contains(target);
+        if (corrupt && !done) {
             pending.add(target);
         }
         if (targets != null) {
             targets.add(new ErasureTargetAudit.Erasure(
-                    target, sequence, timestamp, value, rulesKnown, done && !marked && !damaged));
+                    target, sequence, timestamp, value, rulesKnown, done && !marked && !corrupt));
         }
     }
 
-    /** Whether an entry added so far erases the value of a sequence. */
+    /** Returns whether an erasure added so far erases the value at this sequence. */
     @Override
     public boolean isErased(long sequence) {
         return erased.contains(sequence);
     }
 
-    /** Adds damage in the frame of a value that can be erased. */
+    /** Adds a failure in the frame of an erasable value. It is reported later, unless a pending erasure explains it. */
     void addDoubtful(Failure failure) {
         if (doubtful.size() <= CorruptionCollector.MAX) {
             doubtful.add(failure);
@@ -161,10 +172,10 @@ final class ErasureCheck implements SystemTableHistory.Erasures {
     }
 
     /**
-     * The failures that are certain although blocks are left. If there are none, the {@link AuditState} has all that
-     * matters of the blocks so far.
+     * Returns the failures that are already certain, although more blocks remain to be verified. If there are none, the
+     * {@link AuditState} is sufficient to resume from here.
      *
-     * @param index of the open database; it knows whether a doubtful value is being overwritten
+     * @param index the open database's index, which shows whether a corrupt-looking value has a pending erasure
      */
     List<Failure> failuresSoFar(LsmIndex index) throws IOException {
         List<Failure> certain = new ArrayList<>();
@@ -174,7 +185,9 @@ final class ErasureCheck implements SystemTableHistory.Erasures {
             if (erasure == null || erasure.sequence() < doneThrough) {
                 certain.add(failure);
             } else if (!erased.contains(target)) {
-                missing.add(target); // The ledger must still show that entry.
+                missing.add(
+                        target); // The index has a pending erasure for this value, so the rest of the scan must find it
+                // in the ledger.
             }
         }
         repeated.forEach((sequence, target) -> certain.add(repeatedSomewhere(sequence, target)));
@@ -190,32 +203,39 @@ final class ErasureCheck implements SystemTableHistory.Erasures {
     }
 
     /**
-     * Reports all failures, after everything was added.
+     * Reports all failures, after all blocks have been added.
      *
-     * @param end where the verified blocks end
+     * @param end the end of the verified blocks
      */
     void finish(LedgerPoint end, Rescan rescan) throws IOException {
         if (!doubtful.isEmpty() || !missing.isEmpty()) {
-            addEntriesBehind(end);
+            addErasuresAfter(end);
         }
         reportRepeated(rescan);
         doubtful.stream()
                 .filter(failure -> !pending.contains(failure.sequence()))
-                .forEach(damages::add);
+                .forEach(findings::add);
         reportMissing(rescan);
         if (targets != null) {
-            damages.addAll(targets.check());
+            findings.addAll(targets.check());
         }
     }
 
-    /** Whether damage is explained by a value that is being overwritten. Call after {@link #finish}. */
-    boolean accountsFor(CorruptionException damage) {
+    /**
+     * Returns whether a corruption is in the frame of an erasable value, which {@link #finish} has either reported or
+     * attributed to a pending erasure.
+     */
+    boolean accountsFor(CorruptionException corruption) {
         return doubtful.stream()
-                .anyMatch(failure -> failure.file().equals(damage.file()) && failure.offset() == damage.offset());
+                .anyMatch(
+                        failure -> failure.file().equals(corruption.file()) && failure.offset() == corruption.offset());
     }
 
-    /** While others write, a later entry than those that are verified may have erased a value. */
-    private void addEntriesBehind(LedgerPoint end) throws IOException {
+    /**
+     * Reads the erasures that were appended after the verified blocks. A concurrent writer may have erased a value
+     * while it was being verified.
+     */
+    private void addErasuresAfter(LedgerPoint end) throws IOException {
         LedgerPoint head = ledger.head();
         if (head == null || head.blocks() <= end.blocks() || ledger.damage() != null) {
             return;
@@ -227,7 +247,7 @@ final class ErasureCheck implements SystemTableHistory.Erasures {
                     long target = targetOf(block, i);
                     if (target >= 0 && !erased.contains(target) && erasedLater.add(target)) {
                         long sequence = block.header().firstSequence() + i;
-                        // The rules and holds after the end are not known.
+                        // The retention rules and legal holds after the verified blocks have not been read.
                         explain(target, block.value(i).value(), sequence, missing.contains(target), false);
                     }
                 }
@@ -238,7 +258,7 @@ final class ErasureCheck implements SystemTableHistory.Erasures {
         }
     }
 
-    /** The sequence of the value that an entry erases, or -1. */
+    /** Returns the sequence of the value that a block's entry erases, or -1 if the entry is not a valid erasure. */
     private static long targetOf(LedgerBlock block, int number) throws CorruptionException {
         EntryLeaf leaf = block.leaf(number);
         return leaf.isOf(SystemTables.ERASURES)
@@ -247,7 +267,7 @@ final class ErasureCheck implements SystemTableHistory.Erasures {
                 : -1;
     }
 
-    /** Names each repeated erasure together with the first one. */
+    /** Reports each duplicate erasure, together with the first erasure of the same value. */
     private void reportRepeated(Rescan rescan) throws IOException {
         if (repeated.isEmpty()) {
             return;
@@ -259,16 +279,16 @@ final class ErasureCheck implements SystemTableHistory.Erasures {
                 long sequence = block.header().firstSequence() + i;
                 Long target = repeated.remove(sequence);
                 if (target != null) {
-                    CorruptionException damage = block.corrupt("entry " + i + ": _erasures: sequence " + target
+                    CorruptionException corruption = block.corrupt("entry " + i + ": _erasures: sequence " + target
                             + " was already erased by sequence " + first.get(target));
-                    damages.add(new Failure(damage, block.header().height(), sequence, null, null));
+                    findings.add(new Failure(corruption, block.header().height(), sequence, null, null));
                 } else {
                     first.computeIfPresent(readableTargetOf(block, i), (same, known) -> Math.min(known, sequence));
                 }
             }
             return !repeated.isEmpty();
         });
-        repeated.forEach((sequence, target) -> damages.add(repeatedSomewhere(sequence, target)));
+        repeated.forEach((sequence, target) -> findings.add(repeatedSomewhere(sequence, target)));
     }
 
     private static long readableTargetOf(LedgerBlock block, int number) {
@@ -281,7 +301,7 @@ final class ErasureCheck implements SystemTableHistory.Erasures {
 
     private void reportMissing(Rescan rescan) throws IOException {
         NavigableMap<Long, Failure> found = new TreeMap<>();
-        NavigableSet<Long> unplaced = new TreeSet<>();
+        NavigableSet<Long> unlocated = new TreeSet<>();
         LastBlockCache blocks = new LastBlockCache(ledger);
         LedgerPoint head = ledger.head();
         for (long sequence = missing.next(0); sequence != SequenceSet.NONE; sequence = missing.next(sequence + 1)) {
@@ -289,26 +309,26 @@ final class ErasureCheck implements SystemTableHistory.Erasures {
                 continue;
             }
             if (found.size() == CorruptionCollector.MAX) {
-                damages.omit(1);
+                findings.omit(1);
                 continue;
             }
             LedgerBlock block = head == null || sequence >= head.entries() ? null : readable(blocks, sequence);
             found.put(sequence, missingValue(sequence, block));
             if (block == null) {
-                unplaced.add(sequence);
+                unlocated.add(sequence);
             }
         }
-        if (!unplaced.isEmpty()) {
-            // The open ledger cannot reach the blocks after damage.
+        if (!unlocated.isEmpty()) {
+            // The open ledger cannot look up blocks after a corrupt one, so find them by scanning.
             rescan.forEach(block -> {
                 long first = block.header().firstSequence();
-                Set<Long> inside = unplaced.subSet(first, first + block.entryCount());
+                Set<Long> inside = unlocated.subSet(first, first + block.entryCount());
                 inside.forEach(sequence -> found.put(sequence, missingValue(sequence, block)));
                 inside.clear();
-                return !unplaced.isEmpty();
+                return !unlocated.isEmpty();
             });
         }
-        found.values().forEach(damages::add);
+        found.values().forEach(findings::add);
     }
 
     private static @Nullable LedgerBlock readable(LastBlockCache blocks, long sequence) throws IOException {
@@ -319,7 +339,11 @@ final class ErasureCheck implements SystemTableHistory.Erasures {
         }
     }
 
-    /** @param block the block of the value, if it is known */
+    /**
+     * Creates the failure for a value that is missing without an erasure.
+     *
+     * @param block the block that contains the value's entry; null if unknown
+     */
     private static Failure missingValue(long sequence, @Nullable LedgerBlock block) {
         return new Failure(
                 block == null ? "ledger/" : LedgerScanner.fileName(block.place()),

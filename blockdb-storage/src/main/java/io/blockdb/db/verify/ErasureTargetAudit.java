@@ -19,17 +19,17 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares each erasure with the entry whose value it erases: the value was erasable, the erasure names its table and
- * key, and no retention rule or hold protected it. It collects erasures up to a limit, and then reads their targets in
- * the order of the ledger. So a block is read once for all erasures that were collected together.
+ * Checks each erasure against the entry whose value it erases (its target): the value was erasable, the erasure names
+ * its table and key, and no retention rule or legal hold protected it. Erasures are buffered up to a limit, and their
+ * targets are then read in ledger order, so that each block is read once per batch.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class ErasureTargetAudit {
-    /** The collected erasures take about this many bytes, and those of one block more. */
+    /** The approximate heap limit for the buffered erasures, in bytes. The erasures of one block may exceed it. */
     private static final long BYTES_MAX = 4 << 20;
 
-    /** About the heap that an erasure takes besides its value. */
+    /** The approximate heap usage of a buffered erasure without its value, in bytes. */
     private static final long OVERHEAD = 72;
 
     private final Ledger ledger;
@@ -37,16 +37,19 @@ final class ErasureTargetAudit {
     private final List<Erasure> collected = new ArrayList<>();
     private long bytes;
 
-    /** Kept apart, because they follow the damage of blocks in the report. */
+    /**
+     * This class's findings. They are collected separately, because the report lists them after the corruption of
+     * blocks.
+     */
     private final CorruptionCollector found = new CorruptionCollector();
 
     /**
      * An entry of {@code _erasures}.
      *
      * @param target the sequence of the value that it erases
-     * @param timestamp of its block
-     * @param rulesKnown whether the retention rules and holds before it were read
-     * @param survived whether the value still exists, although the erasure was recorded as carried out
+     * @param timestamp the timestamp of its block, in microseconds since the epoch
+     * @param rulesKnown whether the retention rules and legal holds before it have been read
+     * @param survived whether the value still exists, although the erasure is recorded as complete
      */
     record Erasure(long target, long sequence, long timestamp, byte[] value, boolean rulesKnown, boolean survived) {}
 
@@ -60,21 +63,21 @@ final class ErasureTargetAudit {
         bytes += OVERHEAD + erasure.value().length;
     }
 
-    /** Checks the collected erasures if they have reached the limit. */
+    /** Checks the buffered erasures if they have reached the heap limit. */
     void checkIfFull() throws IOException {
         if (bytes >= BYTES_MAX) {
             check();
         }
     }
 
-    /** Checks the collected erasures, and returns all findings so far. */
+    /** Checks the buffered erasures, and returns all findings so far. */
     CorruptionCollector check() throws IOException {
         collected.sort(Comparator.comparingLong(Erasure::target));
         LedgerPoint head = ledger.head();
         LastBlockCache erasures = new LastBlockCache(ledger);
         LastBlockCache targets = new LastBlockCache(ledger);
         for (Erasure erasure : collected) {
-            // The others come after damage that is reported.
+            // Skip erasures beyond the readable end of the ledger. The corruption before them is reported elsewhere.
             if (head != null && erasure.sequence() < head.entries()) {
                 check(erasure, erasures, targets);
             }
@@ -92,17 +95,21 @@ final class ErasureTargetAudit {
             if (problem != null) {
                 LedgerBlock own = erasures.of(erasure.sequence());
                 long number = erasure.sequence() - own.header().firstSequence();
-                CorruptionException damage = own.corrupt("entry " + number + ": _erasures: " + problem);
-                found.add(new Failure(damage, own.header().height(), erasure.sequence(), leaf.table(), leaf.key()));
+                CorruptionException corruption = own.corrupt("entry " + number + ": _erasures: " + problem);
+                found.add(new Failure(corruption, own.header().height(), erasure.sequence(), leaf.table(), leaf.key()));
             }
         } catch (CorruptionException e) {
-            // The damage of these blocks is reported where they are read in order.
+            // The sequential scan reports the corruption of these blocks.
             found.note(
                     "The erasure of sequence " + erasure.target() + " could not be checked: " + e.getMessage() + ".");
         }
     }
 
-    /** @param written the time of the target's block */
+    /**
+     * Returns why an erasure of the entry {@code leaf} is invalid, or null.
+     *
+     * @param written the timestamp of the erased entry's block, in microseconds since the epoch
+     */
     private @Nullable String problem(Erasure erasure, EntryLeaf leaf, long written) throws IOException {
         long target = erasure.target();
         if (leaf.kind() != EntryLeaf.KIND_PUT || leaf.saltLength() == 0) {
@@ -114,11 +121,11 @@ final class ErasureTargetAudit {
         if (!table.toString().equals(fields.get("table")) || !key.equals(fields.get("key"))) {
             return "the entry names another table or key than that of sequence " + target;
         }
-        String obstacle = erasure.rulesKnown()
+        String blockingReason = erasure.rulesKnown()
                 ? retention.at(table, erasure.sequence()).blockingReason(leaf.key(), written, erasure.timestamp())
                 : null;
-        if (obstacle != null) {
-            return "the value of sequence " + target + " was erased although " + obstacle;
+        if (blockingReason != null) {
+            return "the value of sequence " + target + " was erased although " + blockingReason;
         }
         return erasure.survived()
                 ? "the value of sequence " + target + " still exists, although its erasure was recorded as carried out"

@@ -25,10 +25,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares an index of fields with the ledger. The index must have exactly the entries that the values of its table
- * have. Uses a constant amount of memory. One pass over the ledger serves many indexes.
+ * Verifies that a secondary index contains exactly the entries that its table's values produce. It compares sums of
+ * entry hashes, and so needs constant memory. One pass over the ledger serves many indexes.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class FieldIndexAudit {
     private final FieldIndex index;
@@ -42,9 +42,12 @@ public final class FieldIndexAudit {
     private long expected;
 
     /**
+     * Creates the audit of one secondary index.
+     *
      * @param name the index and its table, for messages
-     * @param compared the sequences whose entries are compared; ascending, and without overlap
-     * @param ranges into how many parts {@link #differing} cuts them
+     * @param compared the spans of sequences whose entries are compared, ascending and without overlap
+     * @param ranges the approximate number of ranges into which they are split, which sets the resolution of
+     *     {@link #differing}
      * @param hashKey 16 random bytes
      */
     public FieldIndexAudit(
@@ -65,16 +68,17 @@ public final class FieldIndexAudit {
     }
 
     /**
-     * Reads the index. Do that first, before a writer replaces its files.
+     * Adds the index's entries to the sums. Call it before reading the ledger, so that a writer has not yet replaced
+     * the index's files.
      *
-     * @return why it cannot be read, or null
+     * @return why the index cannot be read, or null
      */
     public @Nullable Failure readIndex(ErasedValues erased) throws IOException {
         try {
             index.readAll(new SstableSink() {
                 @Override
                 public void opened(boolean direct) {
-                    // What the index says is compared, wherever it was read.
+                    // It does not matter here whether the read bypassed the page cache.
                 }
 
                 @Override
@@ -96,12 +100,15 @@ public final class FieldIndexAudit {
         }
     }
 
-    /** How verify reports corruption of an index's manifest or SSTable. The exception has only the file's name. */
-    public static Failure failure(FieldIndex index, CorruptionException damage) {
-        return new Failure(index.path() + "/index/" + damage.file(), damage.offset(), -1, damage.reason());
+    /**
+     * Converts corruption of a secondary index's manifest or SSTable to the failure that {@code verify} reports, adding
+     * the directory to the file name.
+     */
+    public static Failure failure(FieldIndex index, CorruptionException corruption) {
+        return new Failure(index.path() + "/index/" + corruption.file(), corruption.offset(), -1, corruption.reason());
     }
 
-    /** Reads the ledger once for all audits. */
+    /** Scans the ledger once, and passes each value to the audits of its table. */
     public static void readLedger(Collection<FieldIndexAudit> audits, Ledger ledger, ErasedValues erased)
             throws IOException {
         Map<TableName, List<FieldIndexAudit>> byTable = new HashMap<>();
@@ -147,12 +154,12 @@ public final class FieldIndexAudit {
         }
     }
 
-    /** The ranges of sequences in which index and ledger differ. Call it after both were read. */
+    /** Returns the ranges of sequences in which the index and the ledger differ. Call it after both have been read. */
     public List<Span> differing() {
         return sums.differing();
     }
 
-    /** Describes the difference, if {@link #differing} has found one. */
+    /** Returns the failure to report if {@link #differing} is not empty. */
     public Failure difference() {
         return new Failure(
                 index.path() + "/",

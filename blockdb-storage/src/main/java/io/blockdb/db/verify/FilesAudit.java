@@ -44,36 +44,38 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the small files of a database: the record of the last clean close, the manifest, the signing keys, the
- * anchors, the lists of backups and members, pending recording gaps, and the description of a snapshot backup.
+ * Checks the small files of a database: {@code ledger/HEAD}, the manifest, the signing keys, the anchor files, the
+ * lists of backups and members, pending recording gaps, and the description of a snapshot backup.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class FilesAudit {
     static final String MANIFEST = "index/" + Manifest.FILE_NAME;
     private static final String HEAD = "ledger/HEAD";
     private static final String PEM = ".pem";
-    /** The longest possible key file. */
+    /** The maximum number of bytes read from a key file. */
     private static final int PEM_LENGTH_MAX = 64 << 10;
 
     private final FileSystem fileSystem;
     private final DataDirectory directory;
-    private final CorruptionCollector damages;
+    private final CorruptionCollector findings;
 
-    FilesAudit(FileSystem fileSystem, DataDirectory directory, CorruptionCollector damages) {
+    FilesAudit(FileSystem fileSystem, DataDirectory directory, CorruptionCollector findings) {
         this.fileSystem = fileSystem;
         this.directory = directory;
-        this.damages = damages;
+        this.findings = findings;
     }
 
-    /** The newest signed checkpoints that the anchors record. */
+    /**
+     * Reads the anchor files, reports the malformed ones, and returns their checkpoints for comparison with the ledger.
+     */
     List<RootClaim> remembered(Options options, @Nullable LedgerId ledgerId) throws IOException {
         List<RootClaim> claims = new ArrayList<>();
         List<LocalAnchor.StoredCheckpoint> all;
         try {
             all = LocalAnchor.of(directory, options).each();
         } catch (CannotSignException e) {
-            damages.note("The newest signed checkpoint could not be compared: " + e.getMessage() + ".");
+            findings.note("The newest signed checkpoint could not be compared: " + e.getMessage() + ".");
             return claims;
         }
         for (LocalAnchor.StoredCheckpoint one : all) {
@@ -82,30 +84,30 @@ final class FilesAudit {
                     inside ? "keys/" + one.file().getFileName() : one.file().toString();
             AnchorFormat.AnchorContent anchored = one.anchored();
             if (anchored == null) {
-                damages.add(new Failure(file, 0, -1, String.valueOf(one.problem())));
+                findings.add(new Failure(file, 0, -1, String.valueOf(one.problem())));
                 continue;
             }
             for (int page : one.invalidPages()) {
-                damages.note("Page " + page + " of " + file + " is damaged or half written, so its copy was used.");
+                findings.note("Page " + page + " of " + file + " is damaged or half written, so its copy was used.");
             }
             LedgerId of = anchored.origin().ledgerId();
             Checkpoint newest = anchored.newest();
             if (newest != null) {
                 claims.add(new RootClaim(file, newest, List.of()));
             } else if (ledgerId != null && !of.equals(ledgerId)) {
-                damages.add(new Failure(
+                findings.add(new Failure(
                         file, 0, -1, "the anchor belongs to another ledger: expected " + ledgerId + ", found " + of));
             }
         }
         if (all.isEmpty() && fileSystem.exists(directory.keys())) {
-            damages.note("keys/ANCHOR is missing, so the newest signed checkpoint is unknown.");
+            findings.note("keys/ANCHOR is missing, so the newest signed checkpoint is unknown.");
         }
         return claims;
     }
 
     /**
-     * Checks the two files that a restore needs in a snapshot backup. Returns the backup's checkpoint, for a comparison
-     * with the ledger; nothing if the directory is not a backup, or has no usable checkpoint.
+     * Checks the two files of a snapshot backup that a restore needs, and returns the backup's checkpoint for
+     * comparison with the ledger. The list is empty if the directory is not a backup, or has no usable checkpoint.
      */
     List<RootClaim> backupCheckpoint() throws IOException {
         Path root = directory.root();
@@ -116,7 +118,7 @@ final class FilesAudit {
                 return List.of();
             }
         } catch (CorruptionException | UnsupportedFormatException e) {
-            damages.add(failure(BackupFormat.FILE_NAME, e));
+            findings.add(failure(BackupFormat.FILE_NAME, e));
             return List.of();
         }
         String name = BackupFormat.CHECKPOINT_NAME;
@@ -124,25 +126,28 @@ final class FilesAudit {
             byte[] note = AnchorFormat.read(fileSystem, root.resolve(name));
             return List.of(new RootClaim(name, Checkpoint.parse(new String(note, UTF_8)), List.of()));
         } catch (NoSuchFileException e) {
-            damages.add(new Failure(name, 0, -1, "the backup's checkpoint is missing"));
+            findings.add(new Failure(name, 0, -1, "the backup's checkpoint is missing"));
         } catch (MalformedException e) {
-            damages.add(failure(name, e));
+            findings.add(failure(name, e));
         }
         return List.of();
     }
 
-    /** The end of the ledger at the last clean close, or null if unknown. */
+    /**
+     * Returns the end of the ledger as recorded in {@code ledger/HEAD}, or null if it is unknown. A corrupt file is
+     * reported.
+     */
     @Nullable
     LedgerPoint recordedHead() throws IOException {
         try {
             return LedgerScanner.recordedHead(fileSystem, directory.ledger());
         } catch (CorruptionException | UnsupportedFormatException e) {
-            damages.add(failure(HEAD, e));
+            findings.add(failure(HEAD, e));
             return null;
         }
     }
 
-    /** The manifest, or null if there is no usable one. */
+    /** Reads and checks the index manifest. Returns null if it is missing or unusable. */
     @Nullable
     IndexVersion manifest(@Nullable LedgerId ledgerId) throws IOException {
         if (!fileSystem.exists(directory.index())) {
@@ -153,26 +158,26 @@ final class FilesAudit {
             version = Manifest.readUncached(fileSystem, directory.index());
             String stray = version == null ? anySstable() : null;
             if (stray != null) {
-                // A concurrent writer may just have created the index. It writes the manifest first, and replaces it
-                // atomically.
+                // Read it again: a concurrent writer may just have created the index. It writes the manifest before any
+                // SSTable, and replaces it atomically.
                 version = Manifest.readUncached(fileSystem, directory.index());
             }
             if (version == null && stray != null) {
-                damages.add(new Failure(
+                findings.add(new Failure(
                         MANIFEST,
                         0,
                         -1,
                         "the manifest is missing, but there is an SSTable that it must name: " + stray));
             }
         } catch (CorruptionException | UnsupportedFormatException e) {
-            damages.add(failure(MANIFEST, e));
+            findings.add(failure(MANIFEST, e));
             return null;
         }
         if (version == null) {
             return null;
         }
         if (ledgerId != null && version.ledgerId() != null && !ledgerId.equals(version.ledgerId())) {
-            damages.add(new Failure(
+            findings.add(new Failure(
                     MANIFEST,
                     0,
                     -1,
@@ -182,9 +187,9 @@ final class FilesAudit {
         LedgerPoint reached = version.reached();
         long held = version.files().stream().mapToLong(SstableInfo::entries).sum();
         if (version.files().isEmpty() && reached != null && !reached.isGenesis()) {
-            damages.note("The index was damaged and discarded; the next open for writing rebuilds it.");
+            findings.note("The index was damaged and discarded; the next open for writing rebuilds it.");
         } else if (held != (reached == null ? 0 : reached.entries())) {
-            damages.add(new Failure(
+            findings.add(new Failure(
                     MANIFEST,
                     0,
                     -1,
@@ -201,27 +206,30 @@ final class FilesAudit {
                 .orElse(null);
     }
 
-    /** Reads the spans of the tables, and returns the check of their content. */
+    /**
+     * Reads {@code index/SPANS}, which records where in the ledger each table has entries, and returns a checker for
+     * its content.
+     */
     SpansCheck spans(Ledger ledger) throws IOException {
         try {
             return new SpansCheck(TableSpansFile.read(fileSystem, directory.index(), ledger, Ledger.GENESIS));
         } catch (CorruptionException e) {
-            damages.add(failure(TableSpansFile.PATH, e));
+            findings.add(failure(TableSpansFile.PATH, e));
             return new SpansCheck(null);
         }
     }
 
-    /** Checks the lists of known backups, which erasures rely on. */
+    /** Checks the lists of known backups, which erasures use to report remaining copies. */
     void checkBackups() throws IOException {
         try {
             KnownBackups.read(fileSystem, directory.root());
         } catch (CorruptionException e) {
-            damages.add(failure(KnownBackups.FILE_NAME, e));
+            findings.add(failure(KnownBackups.FILE_NAME, e));
         }
         try {
             new CopyListFile(fileSystem, directory.root()).check();
         } catch (CorruptionException e) {
-            damages.add(failure(KnownBackups.ALL_NAME, e));
+            findings.add(failure(KnownBackups.ALL_NAME, e));
         }
     }
 
@@ -235,8 +243,8 @@ final class FilesAudit {
     }
 
     /**
-     * Reads a file. If that is corrupt, it throws an exception with advice, whose cause is a {@link
-     * CorruptionException}.
+     * Reads one file. If the file is corrupt, it throws an exception with advice, whose cause is a
+     * {@link CorruptionException}.
      */
     @FunctionalInterface
     private interface FileReader {
@@ -249,31 +257,35 @@ final class FilesAudit {
         } catch (NoSuchFileException deletedMeanwhile) {
             // These files are optional.
         } catch (AccessDeniedException e) {
-            damages.note(file + " cannot be read by this user and was not checked.");
+            findings.note(file + " cannot be read by this user and was not checked.");
         } catch (IOException e) {
             if (!(e.getCause() instanceof CorruptionException)) {
                 throw e;
             }
-            damages.add(failure(file, e));
-        }
-    }
-
-    /** Checks the hint for space reclamation. The writer measures the segments again if it is corrupt. */
-    void checkErasedSpace() throws IOException {
-        if (ErasedSpace.isCorrupt(fileSystem, directory.ledger())) {
-            damages.note("ledger/ERASED is corrupt. It is only a hint, and space reclamation rebuilds it.");
+            findings.add(failure(file, e));
         }
     }
 
     /**
-     * Compares the key files with the keys in the ledger.
+     * Checks {@code ledger/ERASED}, the estimates for space reclamation. Corruption is only a note, because the writer
+     * then measures the segments again.
+     */
+    void checkErasedSpace() throws IOException {
+        if (ErasedSpace.isCorrupt(fileSystem, directory.ledger())) {
+            findings.note("ledger/ERASED is corrupt. It is only a hint, and space reclamation rebuilds it.");
+        }
+    }
+
+    /**
+     * Compares the private key files with the keys in the ledger.
      *
-     * @param all whether {@code keys} is complete. If not, an unknown key is no damage, because its entry may be
+     * @param all whether {@code keys} is complete. If not, an unknown key is not a failure, because its entry may be
      *     unreadable
      */
     void checkKeys(Map<String, SystemTableHistory.Key> keys, boolean all) throws IOException {
         if (keys.isEmpty() && all) {
-            return; // The ledger was not founded yet. The next founding renames a key that an interrupted one left.
+            return; // The ledger has no block 0 yet. Its creation will rename any key file that an interrupted attempt
+            // left.
         }
         List<String> names = fileSystem.exists(directory.keys()) ? fileSystem.list(directory.keys()) : List.of();
         for (String name : names) {
@@ -283,7 +295,7 @@ final class FilesAudit {
         }
         for (Map.Entry<String, SystemTableHistory.Key> key : keys.entrySet()) {
             if (key.getValue().active() && !names.contains(key.getKey() + PEM)) {
-                damages.note(
+                findings.note(
                         "keys/" + key.getKey() + PEM
                                 + " is missing: this copy of the database cannot sign with key " + key.getKey()
                                 + ", unless its settings name a signer or another file that has it. In a cluster, each member has only its own key.");
@@ -299,7 +311,7 @@ final class FilesAudit {
         try (UncachedFile opened = fileSystem.openUncached(directory.keys().resolve(name))) {
             length = opened.read(0, bytes, 0, bytes.length);
         } catch (AccessDeniedException e) {
-            damages.note(file + " cannot be read by this user and was not checked.");
+            findings.note(file + " cannot be read by this user and was not checked.");
             return;
         }
         SigningKey key = null;
@@ -313,28 +325,28 @@ final class FilesAudit {
         if (known == null && all) {
             checkUnknown(file, id, key, keys.values().iterator().next().key().origin());
         } else if (key == null) {
-            damages.add(new Failure(file, 0, -1, problem));
+            findings.add(new Failure(file, 0, -1, problem));
         } else if (known != null) {
             String expected = known.key().toString();
             String found = key.verifierKey(known.key().origin()).toString();
             if (!expected.equals(found)) {
-                damages.add(
+                findings.add(
                         new Failure(file, 0, -1, "is not the key in _keys: expected " + expected + ", found " + found));
             }
         }
     }
 
     /**
-     * A rotation first writes the key file. If it is in progress or was interrupted, the ledger has no entry for the
-     * key.
+     * Checks a key file that has no entry in {@code _keys}. A valid key of this ledger is only noted, because a
+     * rotation writes the file before the entry, and may be in progress or interrupted.
      */
     private void checkUnknown(String file, String id, @Nullable SigningKey key, Origin origin) {
         if (key != null && key.verifierKey(origin).keyId().equals(id)) {
-            damages.note(
+            findings.note(
                     file + " is a key of this ledger without an entry in _keys: a key rotation is in progress or was"
                             + " interrupted, and the next one uses it.");
         } else {
-            damages.add(new Failure(
+            findings.add(new Failure(
                     file, 0, -1, "this key has no entry in _keys: expected a key of the ledger, found " + id));
         }
     }

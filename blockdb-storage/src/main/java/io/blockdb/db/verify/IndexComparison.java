@@ -32,16 +32,19 @@ import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the whole index, the SSTables from the disk, and sums up its content for a comparison with the ledger. The
- * index must contain exactly the entries of the ledger. Uses a constant amount of memory.
+ * Reads the whole index, with its SSTables from disk, and sums the hashes of its entries for comparison with the
+ * ledger. The index must contain exactly the ledger's entries. Memory use is constant.
  *
- * <p>In the background it reads one range of keys after another. A compaction replaces files, but moves no entry to
- * another key. So a later process can continue after the last range, with the files that it has.
+ * <p>Background verification reads one key range at a time. A compaction replaces files, but never changes an entry's
+ * key. So after a restart, it can resume after the last range with whichever files then exist.
  *
  * <p>Threading: one thread at a time. The threads of the {@link AuditPool} read the SSTables.
  */
 final class IndexComparison {
-    /** A range of keys is so large that at most one byte in this many is read again for the next range. */
+    /**
+     * Limits rereading of SSTables that span two key ranges. A range ends only where the files that it finishes are at
+     * least this many times as large as the data that the next range must read again.
+     */
     private static final int REREAD_SHARE = 4;
 
     private final PinnedSstables tables;
@@ -56,17 +59,17 @@ final class IndexComparison {
     private final long begin;
     private final EntrySums sums;
     private final ConcurrentLinkedQueue<ThreadSums> idle = new ConcurrentLinkedQueue<>();
-    private final List<ThreadSums> sides = new ArrayList<>();
+    private final List<ThreadSums> threadSums = new ArrayList<>();
     private boolean direct = true;
     private boolean whole = true;
 
     /**
-     * The content of the index.
+     * A snapshot of the index.
      *
      * @param version its SSTables
      * @param memtables its memtables
-     * @param end the index contains all entries with a lower sequence
-     * @param mayHoldMore whether it may also contain later entries, because others write to it
+     * @param end the index contains all entries below this sequence
+     * @param mayHoldMore whether it may also contain later entries, because of concurrent writes
      */
     record IndexContent(IndexVersion version, List<Memtable> memtables, long end, boolean mayHoldMore) {
         List<SstableInfo> files() {
@@ -74,7 +77,7 @@ final class IndexComparison {
         }
     }
 
-    /** The sums of one thread. */
+    /** The hash sums and hasher of one worker thread. */
     private static final class ThreadSums {
         final EntrySums sums;
         final EntryHash hash;
@@ -86,6 +89,8 @@ final class IndexComparison {
     }
 
     /**
+     * Creates the comparison, which accumulates its sums in {@code state}.
+     *
      * @param tables opens the SSTables
      * @param begin entries with a lower sequence are ignored
      */
@@ -112,16 +117,16 @@ final class IndexComparison {
         this.sums = state.indexSums;
     }
 
-    /** The name of an SSTable in reports. */
+    /** Returns an SSTable's path relative to the data directory, for reports. */
     static String name(SstableInfo file) {
         return "index/" + SstableFormat.fileName(file.fileNumber());
     }
 
-    /** The result for a file. */
+    /** The result of reading one SSTable; {@code failure} is null if it is intact. */
     private record FileResult(SstableInfo file, @Nullable Failure failure) {}
 
-    /** The index keys after one key, and up to another one. Null stands for no bound. */
-    @SuppressWarnings("ArrayRecordComponent") // Nobody changes the keys, or compares two ranges.
+    /** A range of index keys from {@code after} (exclusive) to {@code last} (inclusive). Null means unbounded. */
+    @SuppressWarnings("ArrayRecordComponent") // The arrays are never modified, and ranges are never compared.
     private record KeyRange(byte @Nullable [] after, byte @Nullable [] last) {
         boolean has(byte[] key) {
             return !beginsAfter(key) && reaches(key);
@@ -137,26 +142,26 @@ final class IndexComparison {
     }
 
     /**
-     * Reads the index from the key of the state on. Returns whether that succeeded.
+     * Sums the index entries after {@link AuditState#indexKey}. Returns false if an SSTable could not be read.
      *
-     * @param pause comes between ranges of keys; null to read all at once
+     * @param pause runs between key ranges; null to read everything as one range
      */
-    boolean read(AuditPool pool, CorruptionCollector damages, @Nullable Pause pause) throws IOException {
+    boolean read(AuditPool pool, CorruptionCollector findings, @Nullable Pause pause) throws IOException {
         KeyRange rest = new KeyRange(state.indexKey, null);
         List<SstableInfo> left = new ArrayList<>(content.files());
         left.removeIf(file -> !mayHold(file) || rest.beginsAfter(file.largestKey()));
         for (byte[] last; pause != null && (last = rangeEnd(left)) != null; ) {
-            read(left, new KeyRange(state.indexKey, last), pool, damages);
+            read(left, new KeyRange(state.indexKey, last), pool, findings);
             state.indexKey = last;
             if (pause.isDue()) {
                 pause.run();
             }
         }
-        read(left, new KeyRange(state.indexKey, null), pool, damages);
+        read(left, new KeyRange(state.indexKey, null), pool, findings);
         return whole;
     }
 
-    /** The last key of the next range, or null if that takes all the rest. */
+    /** Returns the last key of the next range to read, or null if that range covers all remaining files. */
     private byte @Nullable [] rangeEnd(List<SstableInfo> files) {
         List<SstableInfo> byFirst = new ArrayList<>(files);
         byFirst.sort(Comparator.comparing(SstableInfo::smallestKey, Arrays::compareUnsigned));
@@ -179,8 +184,10 @@ final class IndexComparison {
         return null;
     }
 
-    /** Adds a range to the sums. Takes the files from the list that are finished or damaged. */
-    private void read(List<SstableInfo> left, KeyRange range, AuditPool pool, CorruptionCollector damages)
+    /**
+     * Adds the entries of a key range to the sums. Removes the files that are finished or corrupt from {@code left}.
+     */
+    private void read(List<SstableInfo> left, KeyRange range, AuditPool pool, CorruptionCollector findings)
             throws IOException {
         List<Callable<FileResult>> tasks = new ArrayList<>();
         for (SstableInfo file : left) {
@@ -192,7 +199,7 @@ final class IndexComparison {
         pool.all(tasks, result -> {
             Failure failure = result.failure();
             if (failure != null) {
-                damages.add(failure);
+                findings.add(failure);
                 whole = false;
             }
             if (failure != null || range.reaches(result.file().largestKey())) {
@@ -204,7 +211,7 @@ final class IndexComparison {
         for (Memtable memtable : content.memtables()) {
             read(memtable, range, new EntryHash(hashKey));
         }
-        sides.forEach(side -> side.sums.moveTo(sums));
+        threadSums.forEach(own -> own.sums.moveTo(sums));
     }
 
     private boolean mayHold(SstableInfo file) {
@@ -217,7 +224,7 @@ final class IndexComparison {
         ExpiryIndex expiries = content.version().expiries();
         ObjLongConsumer<byte[]> spansChecker = spans.newChecker();
         ThreadSums polled = idle.poll();
-        ThreadSums side = polled != null ? polled : newSide();
+        ThreadSums own = polled != null ? polled : newThreadSums();
         Failure failure = readFile(file, new Sink(file) {
             @Override
             void take(long pageOffset, byte[] key, long sequence, byte[] page, int offset, int length)
@@ -233,8 +240,8 @@ final class IndexComparison {
                                         + content.end());
                     }
                 } else if (sequence >= begin && scope.covers(key) && range.has(key)) {
-                    side.hash.ofIndex(key, 0, key.length, sequence, page, offset, length);
-                    side.sums.add(sequence, side.hash);
+                    own.hash.ofIndex(key, 0, key.length, sequence, page, offset, length);
+                    own.sums.add(sequence, own.hash);
                     spansChecker.accept(key, sequence);
                     long expiresAt = expiresAt(file, pageOffset, page, offset, length);
                     if (expiresAt != 0
@@ -250,7 +257,7 @@ final class IndexComparison {
                 }
             }
         });
-        idle.add(side);
+        idle.add(own);
         return failure;
     }
 
@@ -263,15 +270,18 @@ final class IndexComparison {
         }
     }
 
-    private ThreadSums newSide() {
-        ThreadSums side = new ThreadSums(new EntrySums(content.end()), new EntryHash(hashKey));
-        synchronized (sides) {
-            sides.add(side);
+    private ThreadSums newThreadSums() {
+        ThreadSums own = new ThreadSums(new EntrySums(content.end()), new EntryHash(hashKey));
+        synchronized (threadSums) {
+            threadSums.add(own);
         }
-        return side;
+        return own;
     }
 
-    /** Reads a file from the disk. Returns what is wrong with it, or null. */
+    /**
+     * Reads an SSTable from disk into the sink, and compares its metadata with the manifest. Returns the failure, or
+     * null.
+     */
     @Nullable
     Failure readFile(SstableInfo file, SstableSink sink) throws IOException {
         try {
@@ -300,10 +310,10 @@ final class IndexComparison {
         }
     }
 
-    /** Receives the entries of a file. */
+    /** Receives the entries of one SSTable, and throttles the reading. */
     abstract class Sink implements SstableSink {
         final SstableInfo file;
-        private long paced;
+        private long throttledOffset;
 
         Sink(SstableInfo file) {
             this.file = file;
@@ -312,7 +322,7 @@ final class IndexComparison {
         @Override
         public void opened(boolean isDirect) {
             if (!isDirect) {
-                synchronized (sides) {
+                synchronized (threadSums) {
                     direct = false;
                 }
             }
@@ -321,9 +331,9 @@ final class IndexComparison {
         @Override
         public void entry(long pageOffset, byte[] key, long sequence, byte[] page, int valueOffset, int valueLength)
                 throws IOException {
-            if (pageOffset > paced) {
-                throttle.read(pageOffset - paced);
-                paced = pageOffset;
+            if (pageOffset > throttledOffset) {
+                throttle.read(pageOffset - throttledOffset);
+                throttledOffset = pageOffset;
             }
             take(pageOffset, key, sequence, page, valueOffset, valueLength);
         }
@@ -362,7 +372,7 @@ final class IndexComparison {
     static void forEach(Memtable memtable, MemtableSink sink) throws IOException {
         for (TableName table : memtable.tables()) {
             try (EntryCursor cursor = memtable.cursor(table)) {
-                for (boolean there = cursor.first(); there; there = cursor.next()) {
+                for (boolean valid = cursor.first(); valid; valid = cursor.next()) {
                     sink.entry(table, cursor);
                 }
             }
@@ -377,12 +387,12 @@ final class IndexComparison {
         return begin;
     }
 
-    /** Whether all files were read from the disk. */
+    /** Returns whether all files were read with direct I/O, bypassing the page cache. */
     boolean isDirect() {
         return direct;
     }
 
-    /** The sums of the index. */
+    /** Returns the hash sums of the index entries read so far. */
     EntrySums sums() {
         return sums;
     }

@@ -23,17 +23,20 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the entries in which the index and the ledger differ, in the ranges that {@link EntrySums} found to differ.
- * Holds one piece of a range in memory at a time, and reads the index again for it.
+ * Identifies the individual entries in which the index and the ledger differ, within the ranges whose {@link EntrySums}
+ * do not match. It loads one chunk of a range from the ledger at a time, and rereads the index for each chunk.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class IndexDifferences {
-    /** The most ranges that are examined. A range is about a four-thousandth of the ledger. */
-    private static final int STRETCHES_MAX = 8;
+    /** The maximum number of ranges that are examined. The ledger is divided into at most 4096. */
+    private static final int RANGES_MAX = 8;
 
-    /** The most entries of a piece. Only the ranges of a ledger with over 268 million entries have several pieces. */
-    private static final int PIECE_ENTRIES_MAX = 65_536;
+    /**
+     * The maximum number of entries held in memory at once. Only a ledger with over 268 million entries has larger
+     * ranges.
+     */
+    private static final int CHUNK_ENTRIES_MAX = 65_536;
 
     private static final int VALUE_SHOWN = 32;
 
@@ -41,10 +44,10 @@ final class IndexDifferences {
     private final Ledger ledger;
     private final VerifyScope scope;
     private final EntryHash hash;
-    private final CorruptionCollector damages;
+    private final CorruptionCollector findings;
     private Map<Long, ExpectedEntry> expected = new TreeMap<>();
 
-    /** What the index must contain for an entry, and how often it was found. */
+    /** The index entry that a ledger entry should have, and how many times its sequence was found in the index. */
     private static final class ExpectedEntry {
         final TableName table;
         final byte[] key;
@@ -65,24 +68,29 @@ final class IndexDifferences {
     }
 
     IndexDifferences(
-            IndexComparison comparison, Ledger ledger, VerifyScope scope, EntryHash hash, CorruptionCollector damages) {
+            IndexComparison comparison,
+            Ledger ledger,
+            VerifyScope scope,
+            EntryHash hash,
+            CorruptionCollector findings) {
         this.comparison = comparison;
         this.ledger = ledger;
         this.scope = scope;
         this.hash = hash;
-        this.damages = damages;
+        this.findings = findings;
     }
 
-    void name(List<Integer> stretches) throws IOException {
-        for (int stretch : stretches.subList(0, Math.min(STRETCHES_MAX, stretches.size()))) {
-            long begin = Math.max(comparison.begin(), comparison.sums().begin(stretch));
-            long end = Math.min(comparison.content().end(), comparison.sums().begin(stretch + 1));
-            for (long from = begin; from < end; from += PIECE_ENTRIES_MAX) {
-                name(from, Math.min(end, from + PIECE_ENTRIES_MAX));
+    /** Reports the entries that differ in the ranges with these indexes. */
+    void name(List<Integer> ranges) throws IOException {
+        for (int range : ranges.subList(0, Math.min(RANGES_MAX, ranges.size()))) {
+            long begin = Math.max(comparison.begin(), comparison.sums().begin(range));
+            long end = Math.min(comparison.content().end(), comparison.sums().begin(range + 1));
+            for (long from = begin; from < end; from += CHUNK_ENTRIES_MAX) {
+                name(from, Math.min(end, from + CHUNK_ENTRIES_MAX));
             }
         }
-        if (stretches.size() > STRETCHES_MAX) {
-            damages.note("The index differs from the ledger in " + (stretches.size() - STRETCHES_MAX)
+        if (ranges.size() > RANGES_MAX) {
+            findings.note("The index differs from the ledger in " + (ranges.size() - RANGES_MAX)
                     + " more ranges of sequences, which were not examined.");
         }
     }
@@ -132,25 +140,25 @@ final class IndexDifferences {
         if (!scope.covers(table, block.array(), leaf.keyOffset(), leaf.keyLength())) {
             return;
         }
-        ValueLocation place = block.valuePlace(number);
-        StoredValue stored = place == null ? block.value(number) : StoredValue.ERASED;
+        ValueLocation location = block.valuePlace(number);
+        StoredValue stored = location == null ? block.value(number) : StoredValue.ERASED;
         byte[] value = stored.isErased() ? null : stored.value();
-        hash.ofLedger(table, leaf, block.array(), sequence, value, place);
-        String shown = shown(leaf.kind() == EntryLeaf.KIND_DELETE, leaf.expiresAt(), value, place);
+        hash.ofLedger(table, leaf, block.array(), sequence, value, location);
+        String shown = shown(leaf.kind() == EntryLeaf.KIND_DELETE, leaf.expiresAt(), value, location);
         expected.put(
                 sequence, new ExpectedEntry(table, leaf.key(), block.header().height(), hash, shown));
     }
 
     private void readFile(SstableInfo file, long begin, long end) throws IOException {
-        Failure damage = comparison.readFile(file, comparison.new Sink(file) {
+        Failure failure = comparison.readFile(file, comparison.new Sink(file) {
             @Override
             void take(long pageOffset, byte[] key, long sequence, byte[] page, int offset, int length)
                     throws IOException {
                 check(IndexComparison.name(file), pageOffset, key, sequence, page, offset, length, begin, end);
             }
         });
-        if (damage != null) {
-            damages.add(damage);
+        if (failure != null) {
+            findings.add(failure);
         }
     }
 
@@ -176,7 +184,7 @@ final class IndexDifferences {
             String reason =
                     "index and ledger differ: the index has an entry that the ledger does not have: expected nothing, found "
                             + shown;
-            damages.add(new Failure(file, fileOffset, -1, sequence, table, found, "nothing", shown, reason));
+            findings.add(new Failure(file, fileOffset, -1, sequence, table, found, "nothing", shown, reason));
             return;
         }
         wanted.found++;
@@ -201,7 +209,7 @@ final class IndexDifferences {
 
     private void report(String file, long offset, long sequence, ExpectedEntry wanted, String found, String what) {
         String reason = "index and ledger differ: " + what + ": expected " + wanted.value + ", found " + found;
-        damages.add(new Failure(
+        findings.add(new Failure(
                 file, offset, wanted.height, sequence, wanted.table, wanted.key, wanted.value, found, reason));
     }
 
@@ -219,14 +227,14 @@ final class IndexDifferences {
     }
 
     private static String shown(
-            boolean delete, long expiresAt, byte @Nullable [] value, @Nullable ValueLocation place) {
+            boolean delete, long expiresAt, byte @Nullable [] value, @Nullable ValueLocation location) {
         String until = expiresAt == 0 ? "" : ", expires at " + expiresAt;
         if (delete) {
             return "a delete";
         }
-        if (place != null) {
-            return "a value of " + place.valueLength() + " bytes in segment " + place.segment() + " at offset "
-                    + place.offset() + until;
+        if (location != null) {
+            return "a value of " + location.valueLength() + " bytes in segment " + location.segment() + " at offset "
+                    + location.offset() + until;
         }
         byte[] bytes = value == null ? new byte[0] : value;
         String hex = HexFormat.of().formatHex(bytes, 0, Math.min(bytes.length, VALUE_SHOWN));

@@ -14,21 +14,22 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the ledger from the disk and checks it. This thread reads, an {@link AuditPool} checks the blocks
- * independently, and this class then checks in order how their results fit together.
+ * Reads the ledger from disk and verifies it, as a pipeline. The calling thread reads the blocks, and an
+ * {@link AuditPool} checks each on its own. The calling thread then checks the hash chain, the rules and the erasures
+ * in block order.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class LedgerAudit implements ChainAudit.Findings {
-    /** A batch is handed over when it has this many bytes or steps. A few batches are in memory at once. */
+    /** The size, in bytes, at which a batch of blocks is submitted to the pool. A few batches are in memory at once. */
     private static final int BATCH_BYTES_MAX = 1 << 20;
 
     private static final int BATCH_STEPS_MAX = 2000;
 
-    /** In a small heap, a batch is limited to this part of the heap. */
+    /** With a small heap, a batch is limited to the maximum heap size divided by this. */
     private static final int BATCHES_PER_HEAP = 256;
 
-    private final CorruptionCollector damages;
+    private final CorruptionCollector findings;
     private final RootsAudit tree;
     private final RulesAudit rules;
     private final ErasureCheck erasures;
@@ -41,25 +42,25 @@ final class LedgerAudit implements ChainAudit.Findings {
     private long blocks;
     private long entries;
     private boolean direct = true;
-    /** First sequence of the first block that is not known to be good. */
+    /** The first sequence of the first corrupt block; {@code Long.MAX_VALUE} if there is none so far. */
     private long soundEntries = Long.MAX_VALUE;
 
     private long covered;
     private @Nullable CorruptionException known;
     private long heightOfKnown = -1;
 
-    /** A point of the ledger, and the file that records it. */
+    /** A point that the ledger must contain, and the file that records it. */
     record Evidence(String file, LedgerPoint point) {}
 
     LedgerAudit(
-            CorruptionCollector damages,
+            CorruptionCollector findings,
             RootsAudit tree,
             RulesAudit rules,
             ErasureCheck erasures,
             LedgerPoint start,
             ReadThrottle progress,
             ReadThrottle throttle) {
-        this.damages = damages;
+        this.findings = findings;
         this.tree = tree;
         this.rules = rules;
         this.erasures = erasures;
@@ -69,23 +70,30 @@ final class LedgerAudit implements ChainAudit.Findings {
         this.throttle = throttle;
     }
 
-    /** Adds a point that the ledger must have. */
+    /** Adds a point that the ledger must contain, according to {@code file}. */
     void expect(String file, LedgerPoint point) {
         evidence.add(new Evidence(file, point));
     }
 
-    /** Sets damage that was found when the ledger was opened, so that its block is determined. */
+    /**
+     * Registers corruption that was found when the ledger was opened, so that the scan can determine its block
+     * ({@link #heightOfKnown}).
+     */
     void locate(CorruptionException damage) {
         known = damage;
     }
 
-    /** @param pause comes between blocks; null for none */
-    void run(LedgerScanner walk, AuditPool pool, @Nullable Pause pause) throws IOException {
+    /**
+     * Verifies all blocks that the scanner returns, and checks that the ledger reaches the expected points.
+     *
+     * @param pause runs between batches of blocks, for background verification; otherwise null
+     */
+    void run(LedgerScanner scanner, AuditPool pool, @Nullable Pause pause) throws IOException {
         checkEvidence();
         long batchBytesMax = Math.min(BATCH_BYTES_MAX, Runtime.getRuntime().maxMemory() / BATCHES_PER_HEAP);
         List<LedgerScanStep> batch = new ArrayList<>();
         long batchBytes = 0;
-        for (LedgerScanStep step; (step = walk.next()) != null; ) {
+        for (LedgerScanStep step; (step = scanner.next()) != null; ) {
             batch.add(step);
             batchBytes += step.block() == null ? 0 : step.block().frameLength();
             if (batchBytes >= batchBytesMax || batch.size() >= BATCH_STEPS_MAX) {
@@ -101,11 +109,11 @@ final class LedgerAudit implements ChainAudit.Findings {
         }
         pool.submit(batch, this::take);
         pool.drain(this::take);
-        direct = walk.isDirect();
+        direct = scanner.isDirect();
         for (Evidence known : evidence) {
             LedgerPoint point = known.point();
             if (point.blocks() > chain.point().blocks() && !chain.endsUnreadable()) {
-                damages.add(new Failure(
+                findings.add(new Failure(
                         "ledger/",
                         0,
                         chain.point().blocks(),
@@ -115,7 +123,7 @@ final class LedgerAudit implements ChainAudit.Findings {
         }
     }
 
-    /** Receives the results of a batch, in order. */
+    /** Processes the results of one batch, in block order. */
     private void take(List<AuditPool.Result> results) throws IOException {
         long read = 0;
         for (AuditPool.Result result : results) {
@@ -152,7 +160,7 @@ final class LedgerAudit implements ChainAudit.Findings {
                 erasures.addDoubtful(failure);
             } else {
                 good = false;
-                damages.add(failure);
+                findings.add(failure);
             }
         }
         if (good) {
@@ -183,7 +191,7 @@ final class LedgerAudit implements ChainAudit.Findings {
                 && (expected.place().equals(found.place())
                         || expected.place().segment() == found.place().segment() + 1);
         if (!same) {
-            damages.add(new Failure(
+            findings.add(new Failure(
                     file,
                     0,
                     found.blocks() - 1,
@@ -191,12 +199,12 @@ final class LedgerAudit implements ChainAudit.Findings {
         }
     }
 
-    // ---- Findings of the chain
+    // ---- Callbacks from the check of the hash chain
 
     @Override
     public void damage(CorruptionException damage, long height) {
         soundEntries = Math.min(soundEntries, chain.point().entries());
-        damages.add(damage, height);
+        findings.add(damage, height);
     }
 
     @Override
@@ -208,7 +216,7 @@ final class LedgerAudit implements ChainAudit.Findings {
     public void missing(long from, long to) {
         tree.missing();
         if (to > from) {
-            damages.note("Unreadable: " + (to - from == 1 ? "block " + from : "blocks " + from + " to " + (to - 1))
+            findings.note("Unreadable: " + (to - from == 1 ? "block " + from : "blocks " + from + " to " + (to - 1))
                     + ". The check continued after that.");
         }
     }
@@ -219,13 +227,14 @@ final class LedgerAudit implements ChainAudit.Findings {
         return chain.point();
     }
 
-    /** Whether the end of the ledger cannot be read. */
+    /** Returns whether the scan ended in unreadable data, so that more blocks may follow. */
     boolean endsUnreadable() {
         return chain.endsUnreadable();
     }
 
     /**
-     * Height of the block with the damage given to {@link #locate}; if no block has it, the height after the last one.
+     * Returns the height of the block with the corruption given to {@link #locate}; if no block contains it, the height
+     * after the last block.
      */
     long heightOfKnown() {
         return heightOfKnown < 0 ? end().blocks() : heightOfKnown;
@@ -243,12 +252,15 @@ final class LedgerAudit implements ChainAudit.Findings {
         return direct;
     }
 
-    /** Number of entries within the scope. */
+    /** Returns the number of entries read that are within the verification's scope. */
     long covered() {
         return covered;
     }
 
-    /** All entries below this sequence, starting where the check began, are in good blocks. */
+    /**
+     * Returns the sequence below which all verified entries are in intact blocks; {@code Long.MAX_VALUE} if no
+     * corruption was found.
+     */
     long soundEntries() {
         return soundEntries;
     }

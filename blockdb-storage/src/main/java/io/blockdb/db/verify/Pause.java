@@ -6,19 +6,20 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * What a round in the background does between two pieces of its work: it saves its state, or reports its damage.
+ * A periodic stop in background verification. It saves the verification's state if nothing is wrong, and otherwise
+ * reports the corruption found so far.
  *
- * <p>Threading: the thread that verifies.
+ * <p>Threading: confined to the verifying thread.
  */
 record Pause(ScrubRound round, AuditState state, CorruptionCollector damages, Findings more) {
-    /** The part of the verification that pauses. */
+    /** The hook through which the current phase of the verification contributes to a pause. */
     @FunctionalInterface
     interface Findings {
-        /** Completes the state, and gives the failures that the collector does not have yet. */
+        /** Brings the {@link AuditState} up to date, and returns the failures that are not in the collector yet. */
         List<Failure> get() throws IOException;
     }
 
-    /** Whether to prepare for {@link #run}. */
+    /** Returns whether it is time to finish the work in flight and call {@link #run}. */
     boolean isDue() {
         return round.isDue();
     }

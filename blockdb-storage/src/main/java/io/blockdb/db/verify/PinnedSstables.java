@@ -14,9 +14,10 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Keeps the SSTables of a version readable, although another process may delete them before they are verified.
+ * Holds the SSTables of an index version open, so that they stay readable even if another process deletes them before
+ * they are verified.
  *
- * <p>Threading: {@link #open} from any thread.
+ * <p>Threading: any thread may call {@link #open}. The other methods are confined to one thread.
  */
 final class PinnedSstables implements Closeable {
     private final FileSystem fileSystem;
@@ -28,7 +29,7 @@ final class PinnedSstables implements Closeable {
         this.root = root;
     }
 
-    /** Opens the files of a version, instead of those held before. Returns false if one is missing. */
+    /** Opens the files of an index version, and closes those held before. Returns false if one is missing. */
     boolean hold(IndexVersion version) throws IOException {
         close();
         boolean all = true;
@@ -42,7 +43,7 @@ final class PinnedSstables implements Closeable {
         return all;
     }
 
-    /** Opens a file to read it from the disk. A file that was deleted is read as the system still has it. */
+    /** Opens an SSTable for direct I/O. If it has been deleted, it is read through the handle that is held open. */
     UncachedFile open(long fileNumber) throws IOException {
         try {
             return fileSystem.openUncached(SstableFormat.path(root, fileNumber));
@@ -55,7 +56,10 @@ final class PinnedSstables implements Closeable {
         }
     }
 
-    /** A deleted file. What is on the disk does not matter any more, so reading it normally counts as direct. */
+    /**
+     * An open handle to a deleted SSTable. Its bytes on disk no longer matter, so buffered reads are reported as direct
+     * I/O.
+     */
     private record DeletedFile(ReadableFile file) implements UncachedFile {
         @Override
         public boolean isDirect() {
@@ -74,7 +78,7 @@ final class PinnedSstables implements Closeable {
 
         @Override
         public void close() {
-            // It stays open for further readers.
+            // The handle stays open for other readers.
         }
     }
 

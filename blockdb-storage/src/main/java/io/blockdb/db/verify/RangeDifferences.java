@@ -6,11 +6,11 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Compares two sets of entries within some spans of sequences, in any order. It cuts the spans into ranges, and keeps
- * for each the difference of the sums of the {@link EntryHash}es. So a second comparison needs only the ranges that
- * differ, and cuts them finer.
+ * Compares two sets of entries, given in any order, within some spans of sequences. It splits the spans into ranges,
+ * and keeps the difference of the two sets' {@link EntryHash} sums for each. A second comparison can then take only the
+ * ranges that differ, and split them more finely.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class RangeDifferences {
     private final long[] firsts;
@@ -20,8 +20,10 @@ final class RangeDifferences {
     private final long[] count;
 
     /**
+     * Splits the spans into ranges.
+     *
      * @param spans ascending, and without overlap
-     * @param ranges about how many to make; each span gets at least one
+     * @param ranges the approximate number of ranges; each span gets at least one
      */
     RangeDifferences(List<Span> spans, int ranges) {
         long length = spans.stream().mapToLong(Span::length).sum() / ranges + 1;
@@ -38,21 +40,25 @@ final class RangeDifferences {
         this.count = new long[cut.size()];
     }
 
-    /** The range that has a sequence, or -1 if it is not compared. */
+    /** Returns the index of the range that contains a sequence, or -1 if the sequence is not compared. */
     int rangeOf(long sequence) {
         int found = Arrays.binarySearch(firsts, sequence);
         int range = found >= 0 ? found : -found - 2;
         return range >= 0 && sequence < ends[range] ? range : -1;
     }
 
-    /** @param sign 1 for an entry of the one set, and -1 for one of the other */
+    /**
+     * Adds an entry's hash to a range.
+     *
+     * @param sign 1 for an entry of the first set, and -1 for an entry of the second
+     */
     void add(int range, EntryHash hash, int sign) {
         count[range] += sign;
         high[range] += sign * hash.high();
         low[range] += sign * hash.low();
     }
 
-    /** The ranges in which the sets differ, ascending. */
+    /** Returns the ranges in which the sets differ, in ascending order. */
     List<Span> differing() {
         List<Span> differing = new ArrayList<>();
         for (int range = 0; range < firsts.length; range++) {

@@ -19,40 +19,42 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes the tree of the ledger from the hashes of its blocks, and compares its root with every claim of that size:
- * with the checkpoints that the database recorded, and with those of the caller.
+ * Recomputes the ledger's Merkle tree from its block hashes, and compares it with each <i>claim</i>: a checkpoint that
+ * the database has stored, or that the caller has supplied.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class RootsAudit {
-    private final CorruptionCollector damages;
+    private final CorruptionCollector findings;
     private final Deque<RootClaim> claims = new ArrayDeque<>();
     private final MerkleTree tree;
     private final @Nullable TreeAudit files;
-    /** Failures that were reported because of a claim. They are wrong if the claim turns out to be forged. */
-    private final IdentityHashMap<RootClaim, Failure> told = new IdentityHashMap<>();
+    /** The failure that each mismatching claim has caused. It is withdrawn if the claim turns out to be forged. */
+    private final IdentityHashMap<RootClaim, Failure> failureByClaim = new IdentityHashMap<>();
 
-    /** Whether the hashes of all blocks so far are known. */
-    private boolean known;
+    /** Whether the hashes of all blocks so far are known, so that the tree's root can be computed. */
+    private boolean allHashesKnown;
 
-    /** Size of the largest tree that matched a claim. */
-    private long agreed;
+    /** The size of the largest tree that has matched a claim, in blocks. */
+    private long matchedSize;
 
     /**
-     * @param files the files of the ledger tree, or null to skip them
-     * @param fromGenesis whether the verification has begun with block 0
-     * @param state says where it continues. The claims of fewer blocks were compared then, or are newer than its
-     *     beginning
+     * Creates the audit of some claims.
+     *
+     * @param files the checker of the stored Merkle tree's files, or null to skip them
+     * @param fromGenesis whether the verification began with block 0
+     * @param state the point from which a background verification resumes. Claims for fewer blocks are skipped: they
+     *     were compared earlier, or were signed after the verification began
      */
     RootsAudit(
-            CorruptionCollector damages,
+            CorruptionCollector findings,
             List<RootClaim> claims,
             @Nullable TreeAudit files,
             boolean fromGenesis,
             AuditState state) {
-        this.damages = damages;
+        this.findings = findings;
         this.files = files;
-        this.known = fromGenesis;
+        this.allHashesKnown = fromGenesis;
         this.tree = files == null ? new MerkleTree() : files.continueAfter(state.point.blocks(), state.treeHashes);
         claims.stream()
                 .filter(claim -> size(claim) >= tree.size())
@@ -66,34 +68,34 @@ final class RootsAudit {
     }
 
     void add(long height, Hash hash) {
-        if (known && height == tree.size()) {
+        if (allHashesKnown && height == tree.size()) {
             tree.append(hash);
             if (files != null) {
                 files.add(hash);
             }
             checkRoot();
         } else {
-            known = false;
+            allHashesKnown = false;
         }
     }
 
-    /** The hash of a block is unknown. */
+    /** Records that a block's hash is unknown, so that no later root can be computed. */
     void missing() {
-        known = false;
+        allHashesKnown = false;
     }
 
     private void checkRoot() {
-        while (known && !claims.isEmpty() && size(claims.element()) == tree.size()) {
+        while (allHashesKnown && !claims.isEmpty() && size(claims.element()) == tree.size()) {
             RootClaim claim = claims.remove();
             Hash root = tree.root();
             if (claim.checkpoint().root().equals(root)) {
-                agreed = size(claim);
+                matchedSize = size(claim);
             } else {
                 report(
                         claim,
                         "ledger/",
                         0,
-                        agreed,
+                        matchedSize,
                         "the ledger does not match " + claim.source() + ": root of the first "
                                 + size(claim) + " blocks: expected "
                                 + claim.checkpoint().root() + ", found " + root);
@@ -103,41 +105,42 @@ final class RootsAudit {
 
     private void report(RootClaim claim, String file, long offset, long height, String reason) {
         Failure failure = new Failure(file, offset, height, reason);
-        told.put(claim, failure);
-        damages.add(failure);
+        failureByClaim.put(claim, failure);
+        findings.add(failure);
     }
 
     /**
-     * Checks the signatures of the claims, after the last block. A claim of another ledger, or one that was altered
-     * after signing, proves nothing about the ledger. The failure that it caused is withdrawn, and the claim itself is
-     * reported.
+     * Checks the signatures of the claims, after the last block. A checkpoint that belongs to another ledger, or was
+     * altered after signing, proves nothing about this ledger. Any failure that it caused is withdrawn, and the claim
+     * itself is reported.
      *
-     * @param ledgerId id of the ledger, or null if it has no block
+     * @param ledgerId the ledger's id, or null if it has no block
      * @param own the known keys of the ledger
      * @param allKnown whether {@code own} is complete
-     * @param remembered whether the database itself recorded the claims. Then one of its keys must have signed them
+     * @param storedByDatabase whether the database itself stored the claims, so that one of its keys must have signed
+     *     them
      */
     void checkSignatures(
             List<RootClaim> claims,
             @Nullable LedgerId ledgerId,
             Collection<VerifierKey> own,
             boolean allKnown,
-            boolean remembered) {
+            boolean storedByDatabase) {
         for (RootClaim claim : claims) {
             LedgerId of = claim.checkpoint().origin().ledgerId();
             if (ledgerId != null && !of.equals(ledgerId)) {
                 refute(
                         claim,
-                        remembered
+                        storedByDatabase
                                 ? "the checkpoint belongs to another ledger: expected " + ledgerId + ", found " + of
                                 : "this is not the ledger of the checkpoint: expected " + of + ", found " + ledgerId);
                 continue;
             }
             try {
                 String id = signer(claim.checkpoint(), claim.keys().isEmpty() ? own : claim.keys());
-                if (remembered) {
+                if (storedByDatabase) {
                     if (id == null && allKnown) {
-                        damages.add(unsigned(claim));
+                        findings.add(unsigned(claim));
                     }
                 } else {
                     reportSigner(claim, id);
@@ -151,12 +154,12 @@ final class RootsAudit {
     private void reportSigner(RootClaim claim, @Nullable String id) {
         boolean given = !claim.keys().isEmpty();
         if (id != null) {
-            damages.note("The checkpoint in " + claim.source() + " is signed by key " + id + ", which "
+            findings.note("The checkpoint in " + claim.source() + " is signed by key " + id + ", which "
                     + (given ? "was given." : "the ledger itself names."));
         } else if (given) {
-            damages.add(unsigned(claim));
+            findings.add(unsigned(claim));
         } else {
-            damages.note("The signature of the checkpoint in " + claim.source()
+            findings.note("The signature of the checkpoint in " + claim.source()
                     + " was not checked, because no key that signed it is known. Its root was compared.");
         }
     }
@@ -175,11 +178,11 @@ final class RootsAudit {
     }
 
     private void refute(RootClaim claim, String reason) {
-        Failure because = told.remove(claim);
+        Failure because = failureByClaim.remove(claim);
         if (because != null) {
-            damages.withdraw(because);
+            findings.withdraw(because);
         }
-        damages.add(new Failure(claim.source(), 0, -1, reason));
+        findings.add(new Failure(claim.source(), 0, -1, reason));
     }
 
     private static @Nullable String signer(Checkpoint checkpoint, Collection<VerifierKey> keys) throws ProofException {
@@ -193,11 +196,11 @@ final class RootsAudit {
     }
 
     /**
-     * Ends the audit.
+     * Reports the claims that were not compared, and finishes the check of the tree's files.
      *
-     * @param blocks number of blocks of the ledger
+     * @param blocks the number of blocks in the ledger
      * @param file the file in which the ledger ends
-     * @param offset the offset of the end in that file
+     * @param offset the byte offset of the end in that file
      * @param unreadable whether unreadable blocks may follow
      */
     void finish(long blocks, String file, long offset, boolean unreadable) {
@@ -211,15 +214,15 @@ final class RootsAudit {
                         "the ledger is cut short: " + claim.source() + " records " + size(claim) + " blocks: expected "
                                 + size(claim) + ", found " + blocks);
             } else {
-                damages.note("The root in " + claim.source() + " for the first " + size(claim)
+                findings.note("The root in " + claim.source() + " for the first " + size(claim)
                         + " blocks could not be compared, because the hashes of some blocks are unknown.");
             }
         }
         TreeAudit audited = files;
-        if (audited != null && known) {
-            audited.finish().forEach(damage -> damages.add(damage, -1));
+        if (audited != null && allHashesKnown) {
+            audited.finish().forEach(corruption -> findings.add(corruption, -1));
         } else if (audited != null && audited.recorded() > 0) {
-            damages.note("The files of the tree were not checked, because the hashes of some blocks are unknown.");
+            findings.note("The files of the tree were not checked, because the hashes of some blocks are unknown.");
         }
     }
 }

@@ -25,17 +25,21 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the blocks of a ledger, in order, against the rules of {@code apply} that depend on system tables: level,
- * keys, tables and their policies, principals and credentials, retention rules and holds. Each entry is checked against
- * the state before it. Erasures are collected for {@link ErasureCheck}.
+ * Checks that each entry of the ledger obeys the validation rules that system tables defined at that point: the feature
+ * version, signing keys, tables and their policies, principals and credentials, retention rules and legal holds. Blocks
+ * must be added in order. Erasures are passed on to {@link ErasureCheck}.
  *
- * <p>Not checked here: whether a write-once key has only one entry ({@link UniqueKeyAudit}), and rules that depend on
+ * <p>It does not check that a write-once key has only one entry ({@link UniqueKeyAudit} does), nor rules that depend on
  * the newest revision of a versioned key.
  *
- * <p>Threading: one thread at a time. Memory grows with the number of tables and keys.
+ * <p>Threading: not thread-safe. Memory grows with the number of tables and signing keys.
  */
 final class RulesAudit {
-    /** These tables grow with the writes. No rule depends on their entries, except on those of open parts. */
+    /**
+     * The system tables whose entries are left out of {@link AuditState#ruleEntries}, because they grow with the
+     * writes. No rule depends on them, except on the entries of unresolved prepared transactions, which are saved
+     * separately.
+     */
     private static final Set<TableName> NOT_REMEMBERED = Set.of(
             SystemTables.ERASURES,
             SystemTables.SWEEPS,
@@ -44,18 +48,22 @@ final class RulesAudit {
             SystemTables.TRANSACTIONS,
             SystemTables.PARTS);
 
-    private final CorruptionCollector damages;
+    private final CorruptionCollector findings;
     private final AuditState state;
     private final SystemTableHistory history;
 
-    /** @param fromGenesis whether the verification has begun with block 0 */
-    RulesAudit(CorruptionCollector damages, boolean fromGenesis, ErasureCheck erasures, AuditState state) {
+    /**
+     * Creates the audit, with no rules loaded yet.
+     *
+     * @param fromGenesis whether the verification checks every entry from block 0 on, so that all rules are known
+     */
+    RulesAudit(CorruptionCollector findings, boolean fromGenesis, ErasureCheck erasures, AuditState state) {
         this.state = state;
-        this.damages = damages;
+        this.findings = findings;
         this.history = new SystemTableHistory(fromGenesis, erasures, erasures.retention);
     }
 
-    /** Learns the rules at the point of the state, by reading the few entries that have made them. */
+    /** Reloads the rules for a resumed verification, by rereading the few entries that the {@link AuditState} lists. */
     void restore(Ledger ledger) throws IOException {
         LastBlockCache blocks = new LastBlockCache(ledger);
         for (SequenceSet entries : List.of(state.ruleEntries, state.openParts)) {
@@ -63,41 +71,45 @@ final class RulesAudit {
                 LedgerBlock block = blocks.of(sequence);
                 int number = (int) (sequence - block.header().firstSequence());
                 EntryLeaf leaf = block.leaf(number);
-                // A credential may be half overwritten. Its rules need no value, because it can be erased.
+                // Skip erasable values: a credential may be half overwritten, and its rules do not need the value.
                 byte[] value = leaf.saltLength() > 0
                         ? null
                         : blocks.value(block, number).value();
                 history.ledgerId = block.header().ledgerId();
-                // The entry was found to be right before. Without its neighbours it may not seem so.
+                // Replay the entry for its effect on the history, and ignore the result. It has passed before, but may
+                // seem invalid without the rest of its batch.
                 Objects.requireNonNull(AllSystemTables.named(leaf.table())).check(leaf, value, sequence, history);
             }
         }
         history.used.addAll(state.usedTables);
     }
 
-    /** Puts the rest of what {@link #restore} needs into the state. */
+    /**
+     * Stores the used tables and the unresolved prepared transactions in the {@link AuditState}, for a later
+     * {@link #restore}.
+     */
     void record() {
         state.usedTables = history.used;
         state.openParts = new SequenceSet();
         history.openParts().forEach(state.openParts::add);
     }
 
-    /** The tables after the last block. */
+    /** Returns the table definitions as of the last block added. */
     TableCatalog catalog() {
         return history.catalog;
     }
 
-    /** The tables that have entries, without system tables. */
+    /** Returns the tables that have entries, excluding system tables. */
     Set<TableName> used() {
         return history.used;
     }
 
-    /** The keys of the ledger after the last block, by their ids. */
+    /** Returns the ledger's signing keys as of the last block added, by key id. */
     Map<String, SystemTableHistory.Key> keys() {
         return history.keys;
     }
 
-    /** Adds the next readable block. */
+    /** Checks the next readable block. */
     void add(AuditedBlock audited, LedgerBlock block) throws IOException {
         if (block.header().height() == 0) {
             checkGenesis(block, audited);
@@ -118,10 +130,10 @@ final class RulesAudit {
                     -1,
                     "block 0 contains an entry of table '" + usage.table + "'; only system tables are allowed");
         }
-        boolean founds = block.entryCount() >= 2
+        boolean startsLedger = block.entryCount() >= 2
                 && block.leaf(0).isOf(SystemTables.FORMAT)
                 && block.leaf(1).isOf(SystemTables.KEYS);
-        if (!founds) {
+        if (!startsLedger) {
             report(block, -1, "block 0 does not begin with the level of the rules and the ledger's first key");
         }
     }
@@ -140,7 +152,7 @@ final class RulesAudit {
         }
     }
 
-    /** Checks entry by entry, because the rules change within the block. */
+    /** Checks a block entry by entry, because its system table entries may change the rules within it. */
     private void addInOrder(LedgerBlock block) throws IOException {
         history.ledgerId = block.header().ledgerId();
         history.batch.clear();
@@ -151,7 +163,7 @@ final class RulesAudit {
                 leaf = block.leaf(i);
                 value = leaf.table().isSystem() ? block.value(i) : StoredValue.ERASED;
             } catch (CorruptionException e) {
-                continue; // BlockAudit reported it.
+                continue; // BlockAudit has already reported this corruption.
             }
             TableName table = leaf.table();
             if (!table.isSystem()) {
@@ -203,6 +215,6 @@ final class RulesAudit {
     private void report(LedgerBlock block, int number, String problem) {
         long sequence = number < 0 ? -1 : sequence(block, number);
         String what = number < 0 ? problem : "entry " + number + ": " + problem;
-        damages.add(new Failure(block.corrupt(what), block.header().height(), sequence, null, null));
+        findings.add(new Failure(block.corrupt(what), block.header().height(), sequence, null, null));
     }
 }

@@ -29,22 +29,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The file in which the verification in the background stores its {@link AuditState}, so that a round continues after a
- * restart. It has no values. It consists of chunks:
- *
+ * The file in which background verification (scrubbing) saves its {@link AuditState}, so that a round can resume after
+ * a restart. It contains no values, and consists of chunks:
  * <pre>
  *   chunk:        i32 length | content | i32 CRC32C of the content of all chunks so far
  *   first chunk:  "BDBV" | u8 version 1 | i64 blocks checked | the owner | the state without its sets
  *   then:         for each set of sequences, chunks of its pages and an empty chunk
  * </pre>
  *
- * <p>The owner is the path of the data directory, the point after the last checked block, and the header of its
- * segment, which has a random nonce. So the file is of no use in a copy, or beside the ledger of another member.
+ * <p>The <i>owner</i> identifies the data that was verified: the path of the data directory, the point after the last
+ * checked block, and the header of its segment, which has a random nonce. So the file is ignored in a copy of the
+ * directory, or beside another member's ledger.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class ScrubFile {
-    /** The file's path in the data directory. */
+    /** The file's path, relative to the data directory. */
     static final String PATH = "index/SCRUB";
 
     private static final Logger LOG = LoggerFactory.getLogger(ScrubFile.class);
@@ -68,12 +68,12 @@ final class ScrubFile {
         this.temporary = directory.root().resolve(PATH + ".tmp");
     }
 
-    /** The length of the file that was last read or written. */
+    /** Returns the file's length in bytes when it was last read or written; 0 if there is no usable file. */
     long size() {
         return size;
     }
 
-    /** A position in the file, with the checksum of the chunks before it. */
+    /** Reads or writes chunks sequentially, and keeps their running checksum. */
     private static final class Chunks {
         private final CRC32C checksum = new CRC32C();
         private long offset;
@@ -113,11 +113,11 @@ final class ScrubFile {
         return List.of(state.erased, state.missing, state.ruleEntries, state.openParts);
     }
 
-    /** Replaces the file. After a crash it has the old state or the new one. */
+    /** Atomically replaces the file with this state. */
     void write(AuditState state) throws IOException {
         deleteIfExists(temporary);
         Chunks chunks = new Chunks();
-        // Whoever knows the key of the sums can forge an index that has the same ones.
+        // Only the owner may read the file, because anyone with the hash key could forge an index with matching sums.
         try (WritableFile file = files.createPrivate(temporary)) {
             chunks.write(file, head(state));
             for (SequenceSet set : sets(state)) {
@@ -157,7 +157,10 @@ final class ScrubFile {
         return out;
     }
 
-    /** The point directly after a block, and so before the seal if that follows. */
+    /**
+     * Returns the point directly after the first {@code blocks} blocks. If the last of them ends a segment, that is
+     * before the seal, rather than in the next segment.
+     */
     private LedgerPoint pointAfter(long blocks) throws IOException {
         LedgerBlock last = open.ledger().bodyAtHeight(blocks - 1);
         BlockPlace place = last.place();
@@ -178,7 +181,10 @@ final class ScrubFile {
         return out.toBytes();
     }
 
-    /** The stored state. Null if there is none, or if the file is damaged or does not belong to this ledger. */
+    /**
+     * Returns the saved state. Returns null if there is none, or if the file is corrupt or does not belong to this
+     * ledger.
+     */
     @Nullable
     AuditState read() throws IOException {
         size = 0;
@@ -235,7 +241,7 @@ final class ScrubFile {
         return state;
     }
 
-    /** Makes the next round begin with the first block. */
+    /** Deletes the saved state, so that the next round starts from block 0. */
     void delete() throws IOException {
         size = 0;
         deleteIfExists(temporary);

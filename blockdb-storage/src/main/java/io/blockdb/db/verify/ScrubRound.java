@@ -5,21 +5,26 @@ import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What a verification in the background needs of its {@link Scrubber}. Threading: the thread that verifies. */
+/**
+ * The callbacks through which a background verification saves its progress and reports corruption to its
+ * {@link Scrubber}.
+ *
+ * <p>Threading: confined to the verifying thread.
+ */
 interface ScrubRound {
-    /** The state at which an earlier process has left this round, or null to begin with the first block. */
+    /** Returns the saved state from which this round resumes, or null to start from block 0. */
     @Nullable
     AuditState saved();
 
-    /** Whether it is time for {@link #save} or {@link #found}. */
+    /** Returns whether it is time to call {@link #save} or {@link #found}. */
     boolean isDue();
 
-    /** Stores the state of a round that has found no damage so far. */
+    /** Saves the state of a round that has found no corruption so far. */
     void save(AuditState state);
 
-    /** Reports the damage so far, because the end of the round may be weeks away. */
+    /** Reports the corruption found so far, because the end of the round may be weeks away. */
     void found(List<Failure> failures);
 
-    /** Forgets the saved state, from which this round cannot continue. */
+    /** Deletes the saved state, because the round cannot resume from it. */
     void discard() throws IOException;
 }

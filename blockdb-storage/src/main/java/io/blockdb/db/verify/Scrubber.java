@@ -21,34 +21,35 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Verifies an open database continuously in the background, at a low speed. This finds damage on the disk while there
- * may still be a good copy. The findings are logged and shown in {@code Stats}.
+ * Scrubs an open database: verifies it continuously in the background, at a limited speed. This finds corruption on
+ * disk while a good copy may still exist. Findings are logged and shown in {@code Stats}.
  *
- * <p>A round over a large ledger takes longer than a server runs. So it saves its state now and then
- * ({@link ScrubFile}), and the next process continues from there. It saves nothing after it has found damage, so the
- * next process finds that too.
+ * <p>One round over a large ledger can outlast the server's uptime. So the round periodically saves its state
+ * ({@link ScrubFile}), and resumes from there after a restart. It stops saving once it has found corruption, so that
+ * the next process finds it again.
  *
- * <p>Threading: its duty's thread, and another one that checks blocks; {@link #state} from any thread.
+ * <p>Threading: runs on the thread of its background task, with one more thread that checks blocks. Any thread may call
+ * {@link #state}.
  */
 public final class Scrubber {
-    /** Where a round saves its progress, relative to the data directory. */
+    /** The file in which a round saves its progress, relative to the data directory. */
     public static final String PROGRESS_FILE = ScrubFile.PATH;
 
     private static final Logger LOG = LoggerFactory.getLogger(Scrubber.class);
 
-    /** The least time between the starts of two rounds. A small database need not be read all the time. */
+    /** The minimum time between the starts of two rounds, so that a small database is not read all the time. */
     private static final Duration INTERVAL = Duration.ofMinutes(15);
 
-    /** The longest single wait. After it, the allowance is checked again. */
+    /** The longest single sleep of the rate limiter, after which {@link #allowance} is recomputed. */
     private static final long WAIT_MILLIS_MAX = 1000;
 
-    /** The least time between two saves of a round's state. */
+    /** The minimum time between two saves of a round's state. */
     private static final Duration SAVE_INTERVAL = Duration.ofMinutes(1);
 
-    /** A round reads this many times the size of its state before it saves that again. */
+    /** Before a round saves its state again, it must have read this many times the size of the saved file. */
     private static final int READ_PER_SAVED = 8;
 
-    /** With less free space, the state is not saved, so that it takes no room from writes. */
+    /** The free disk space, in bytes, below which the state is not saved, so that writes can use the space. */
     private static final long SAVE_SPACE_MIN = 256 << 20;
 
     private static final int MILLI = 1000;
@@ -64,17 +65,20 @@ public final class Scrubber {
     private volatile long bytesLeft;
     private volatile Scrub state = Scrub.NONE;
 
-    /** Number of bytes that may be read before the next wait. Negative if too much was read. */
+    /**
+     * The rate limiter's balance, in bytes. It is negative while more has been read than the rate allows, and never
+     * positive.
+     */
     @GuardedBy("this")
     private double allowance;
 
-    /** Number of bytes read since the state was last saved. */
+    /** The number of bytes read since the round last saved its state or reported its findings. */
     @GuardedBy("this")
     private long unsavedBytes;
 
-    /** When {@link #allowance} was last updated. */
+    /** When {@link #allowance} was last updated, in monotonic nanoseconds. */
     @GuardedBy("this")
-    private long reckonedAt;
+    private long allowanceUpdatedAt;
 
     public Scrubber(DataDirectory directory, Options options, OpenLedger open, Duties duties) {
         this.directory = directory;
@@ -88,7 +92,10 @@ public final class Scrubber {
                 .behind("bytes", () -> bytesLeft));
     }
 
-    /** Cleans up after a verification that a crash has ended. Begins the first round, unless scrubbing is off. */
+    /**
+     * Deletes the temporary files of a verification that a crash interrupted, and starts the first round unless
+     * scrubbing is off. Does nothing in a read-only database.
+     */
     public void start() {
         if (options.readOnly()) {
             return;
@@ -117,11 +124,11 @@ public final class Scrubber {
         return state;
     }
 
-    /** Verifies everything once, or what an earlier process has left of that. */
+    /** Runs one round, which verifies the whole database. It resumes from the saved state if there is one. */
     private StepResult round() throws IOException {
         long begun = nanos();
         synchronized (this) {
-            reckonedAt = begun;
+            allowanceUpdatedAt = begun;
             allowance = 0;
         }
         try {
@@ -148,13 +155,13 @@ public final class Scrubber {
             bytesLeft = 0;
             return StepResult.DONE.nextIn(INTERVAL.minusNanos(nanos() - begun));
         } catch (IOException e) {
-            // The round has not checked everything, so it does not count. The next attempt may succeed.
+            // An incomplete round is not counted. The task is retried.
             state = new Scrub(state.rounds(), state.finishedAt(), state.failures(), String.valueOf(e.getMessage()));
             throw e;
         }
     }
 
-    /** Saves the state of a round, and publishes its damage early. */
+    /** Saves the state of one round, and publishes its failures before the round ends. */
     private final class Round implements ScrubRound {
         private final @Nullable AuditState saved;
         private long pausedAt = nanos();
@@ -220,7 +227,7 @@ public final class Scrubber {
         return environment.clock().nanos();
     }
 
-    /** Counts the bytes read, and waits if that was too fast. */
+    /** Counts the bytes read, and sleeps as needed to keep to the configured rate. */
     private synchronized void read(long bytes) {
         unsavedBytes += bytes;
         allowance -= bytes;
@@ -228,9 +235,9 @@ public final class Scrubber {
             double seconds = -allowance / options.scrubBytesPerSecond();
             duty.throttle(Duration.ofMillis(Math.min(WAIT_MILLIS_MAX, Math.max(1, (long) (seconds * MILLI)))));
             long now = nanos();
-            double earned = (now - reckonedAt) / NANOS_PER_SECOND * options.scrubBytesPerSecond();
+            double earned = (now - allowanceUpdatedAt) / NANOS_PER_SECOND * options.scrubBytesPerSecond();
             allowance = Math.min(0, allowance + earned);
-            reckonedAt = now;
+            allowanceUpdatedAt = now;
         }
     }
 }

@@ -12,26 +12,34 @@ import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks that {@code index/SPANS} hides no entry. Indexes of fields, proofs and retention would skip it. The entries
- * come from the index, which is compared with the ledger.
+ * Checks that every entry lies within the spans that {@code index/SPANS} records for its table. Secondary indexes,
+ * state proofs and retention scan only those spans, and would miss an entry outside them. The entries come from the
+ * index, which is itself compared with the ledger.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class SpansCheck {
     private final @Nullable TableSpans spans;
     private final AtomicReference<@Nullable Failure> first = new AtomicReference<>();
 
-    /** @param spans what the file says; null if no scan would use it */
+    /**
+     * Creates the check.
+     *
+     * @param spans the file's content; null if no scan would use the file, in which case nothing is checked
+     */
     SpansCheck(@Nullable TableSpans spans) {
         this.spans = spans;
     }
 
-    /** Takes index keys with their sequences in one thread. It is fast if the keys of a table follow each other. */
+    /**
+     * Returns a consumer of index keys and their sequences, for use by one thread. It is fastest if each table's keys
+     * arrive consecutively.
+     */
     ObjLongConsumer<byte[]> newChecker() {
         return spans == null ? (key, sequence) -> {} : new Checker(spans);
     }
 
-    /** The first entry that was hidden, if there is one. */
+    /** Returns a failure for the first entry found outside its table's spans; empty if there is none. */
     List<Failure> failures() {
         Failure found = first.get();
         return found == null ? List.of() : List.of(found);
@@ -54,7 +62,7 @@ final class SpansCheck {
                 try {
                     table = TableName.ofIndexKey(key, 0, key.length);
                 } catch (IllegalArgumentException forged) {
-                    return; // The comparison with the ledger reports this key.
+                    return; // The key is malformed. The comparison of the index with the ledger reports it.
                 }
                 prefix = Arrays.copyOf(key, table.indexPrefixLength());
                 covered = stored.coverage(table);

@@ -16,10 +16,10 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds a put that a unique index should have refused. Reads the index, where the puts with the same claim are
- * adjacent. The index must have been compared with the ledger before.
+ * Finds a put that violates a unique index. It scans that index, in which puts with the same unique value
+ * (<i>claim</i>) are adjacent. The index must have been verified against the ledger first.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class UniqueIndexAudit {
     private final LsmIndex keys;
@@ -27,7 +27,11 @@ public final class UniqueIndexAudit {
     private final ErasedValues erased;
     private final TableName table;
 
-    /** @param keys the index of all keys */
+    /**
+     * Creates the audit for the unique indexes of one table.
+     *
+     * @param keys the database's primary index
+     */
     public UniqueIndexAudit(LsmIndex keys, Ledger ledger, ErasedValues erased, TableName table) {
         this.keys = keys;
         this.blocks = new LastBlockCache(ledger);
@@ -35,14 +39,17 @@ public final class UniqueIndexAudit {
         this.table = table;
     }
 
-    /** The earliest such put with a sequence below {@code end}, or null. */
+    /**
+     * Returns the failure for the earliest put below sequence {@code end} that violates the unique index, or null if
+     * there is none.
+     */
     public @Nullable Failure check(FieldIndex index, String name, long end) throws IOException {
         Failure earliest = null;
         try (EntryCursor at = index.cursor()) {
             byte[] claim = {};
             byte[] newerKey = {};
             long newer = -1;
-            for (boolean there = at.seek(UniqueClaims.first(), Long.MAX_VALUE); there; there = at.next()) {
+            for (boolean valid = at.seek(UniqueClaims.first(), Long.MAX_VALUE); valid; valid = at.next()) {
                 if (at.sequence() >= end || erased.isErased(at.sequence())) {
                     continue;
                 }
@@ -65,7 +72,10 @@ public final class UniqueIndexAudit {
         return earliest;
     }
 
-    /** Whether a put was the present value of its key after the batch of a newer entry. */
+    /**
+     * Returns whether the put at {@code sequence} was still the current value of its key at the end of the batch that
+     * contains the entry {@code newer}.
+     */
     private boolean wasPresent(byte[] key, long sequence, long newer) throws IOException {
         LedgerBlock block = blocks.of(newer);
         long last = newer;
@@ -73,7 +83,8 @@ public final class UniqueIndexAudit {
             last++;
         }
         IndexHit hit = keys.get(table, key, last);
-        // The ledger lacks the time of the proposal. The time of its block is never earlier.
+        // Expiry was decided at the time of the proposal, which the ledger does not store. The block's timestamp is
+        // never earlier, so it causes no false alarm.
         return hit != null
                 && hit.sequence() == sequence
                 && !keys.decode(table, key, hit).hides(block.header().timestamp());

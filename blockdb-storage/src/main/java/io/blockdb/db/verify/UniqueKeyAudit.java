@@ -18,30 +18,34 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Finds keys of write-once tables that have more than one entry. Reads the index, where the entries of a key are
- * adjacent. The index must have been compared with the ledger before.
+ * Finds keys of write-once tables that have more than one entry. It scans the index, in which the entries of a key are
+ * adjacent. The index must have been verified against the ledger first.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class UniqueKeyAudit {
     private final IndexComparison.IndexContent content;
     private final LevelCursor.SstableOpener tables;
     private final Ledger ledger;
     private final VerifyScope scope;
-    private final CorruptionCollector damages;
+    private final CorruptionCollector findings;
 
-    /** @param tables opens the SSTables */
+    /**
+     * Creates the audit for a snapshot of the index.
+     *
+     * @param tables opens the SSTables
+     */
     UniqueKeyAudit(
             IndexComparison.IndexContent content,
             LevelCursor.SstableOpener tables,
             Ledger ledger,
             VerifyScope scope,
-            CorruptionCollector damages) {
+            CorruptionCollector findings) {
         this.content = content;
         this.tables = tables;
         this.ledger = ledger;
         this.scope = scope;
-        this.damages = damages;
+        this.findings = findings;
     }
 
     /** Checks all keys of a write-once table. */
@@ -54,7 +58,7 @@ final class UniqueKeyAudit {
         for (int level = 0; level < IndexVersion.LEVELS; level++) {
             List<SstableInfo> files = content.version().overlapping(level, first, table.indexKeyBehindAll());
             if (level == 0) {
-                // Only the files of level 0 overlap, so only they are open together.
+                // Files in level 0 overlap, so each needs its own cursor. Other levels open one file at a time.
                 files.forEach(file -> cursors.add(new LevelCursor(table, List.of(file), tables)));
             } else if (!files.isEmpty()) {
                 cursors.add(new LevelCursor(table, files, tables));
@@ -69,7 +73,7 @@ final class UniqueKeyAudit {
         byte[] last = new byte[64];
         int lastLength = -1;
         long newer = 0;
-        for (boolean there = cursor.first(); there; there = cursor.next()) {
+        for (boolean valid = cursor.first(); valid; valid = cursor.next()) {
             byte[] array = cursor.keyArray();
             int offset = cursor.keyOffset();
             int length = cursor.keyLength();
@@ -89,7 +93,7 @@ final class UniqueKeyAudit {
     private void report(TableName table, byte[] key, long older, long newer) throws IOException {
         LedgerBlock block = ledger.blockOfSequence(newer);
         BlockPlace place = block.place();
-        damages.add(new Failure(
+        findings.add(new Failure(
                 block.corrupt("").file(),
                 place.offset(),
                 block.header().height(),

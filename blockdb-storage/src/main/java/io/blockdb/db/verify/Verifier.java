@@ -45,17 +45,21 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Verifies a database from the bytes on the disk: the ledger with its chain, tree and rules ({@link LedgerAudit}),
- * recorded checkpoints ({@link RootsAudit}), the small files ({@link FilesAudit}), and whether the index matches the
- * ledger exactly ({@link IndexComparison}). Continues after damage and reports all of it.
+ * Verifies a database from the bytes on disk: the ledger with its hash chain, Merkle tree and rules
+ * ({@link LedgerAudit}), the stored checkpoints ({@link RootsAudit}), the small files ({@link FilesAudit}), and that
+ * the index matches the ledger exactly ({@link IndexComparison}). It continues after corruption, so that it can report
+ * all of it.
  *
- * <p>If others write at the same time, also in other processes, it verifies the ledger and the index as they were at
- * the beginning.
+ * <p>With concurrent writes, even from another process, it verifies the ledger and the index as they were when it
+ * started.
  *
- * <p>Threading: any thread. Each verification needs a new object.
+ * <p>Threading: each instance runs one verification, on any thread.
  */
 public final class Verifier {
-    /** Size of the page cache for checking keys. It is separate from the cache of the open database. */
+    /**
+     * The size of the SSTable page cache for the check of write-once keys, in bytes. It is separate from the open
+     * database's cache.
+     */
     private static final long PAGES_BYTES = 4 << 20;
 
     private static final int OPEN_SSTABLES_MAX = 64;
@@ -67,7 +71,7 @@ public final class Verifier {
     private final @Nullable OpenLedger live;
     private final IndexOpener indexes;
     private final VerifyScope scope;
-    private final CorruptionCollector damages = new CorruptionCollector();
+    private final CorruptionCollector findings = new CorruptionCollector();
     private final FilesAudit files;
     private final PinnedSstables tables;
     private final VerifyProgress progress;
@@ -79,23 +83,23 @@ public final class Verifier {
     private long bytesDone;
     private @Nullable LedgerAudit auditing;
 
-    /** A source of elapsed time. */
+    /** A monotonic clock, in nanoseconds. */
     @FunctionalInterface
     public interface NanoClock {
         long nanos();
     }
 
-    /**
-     * Opens the index of a database that is not open for writing, and updates it in memory to the end of the ledger.
-     */
+    /** Opens the index of a database that is not open for writing, and replays the rest of the ledger into memory. */
     @FunctionalInterface
     public interface IndexOpener {
-        /** The caller closes the index and abandons the ledger. */
+        /** Opens the ledger and its index. The caller must close the index and call {@link Ledger#abandon}. */
         OpenLedger open(DataDirectory directory, Options options) throws IOException;
     }
 
     /**
-     * @param live the open database, or null if it is closed or read-only
+     * Creates a verification.
+     *
+     * @param live the database if this process has it open for writing; otherwise null
      * @param indexes opens the index if {@code live} is null
      */
     Verifier(
@@ -116,11 +120,11 @@ public final class Verifier {
         this.scope = scope;
         this.progress = progress;
         this.clock = clock;
-        this.files = new FilesAudit(environment.fileSystem(), directory, damages);
+        this.files = new FilesAudit(environment.fileSystem(), directory, findings);
         this.tables = new PinnedSstables(environment.fileSystem(), directory.root());
     }
 
-    /** Verifies a database that is open in this process; see {@code BlockDb.verify}. */
+    /** Creates a verification of a database that is open in this process, for {@code BlockDb.verify}. */
     public static Verifier open(
             DataDirectory directory,
             Options options,
@@ -134,9 +138,9 @@ public final class Verifier {
     }
 
     /**
-     * Makes the verification use one thread of low priority, with a speed limited by {@code slow}. The database must be
-     * open for writing, and the scope whole. A round that continues also checks the blocks that were added since it
-     * began.
+     * Configures a background round: one low-priority worker thread, a speed limited by {@code slow}, and progress
+     * saved through {@code scrubbing}. The database must be open for writing, and the scope must be the whole database.
+     * A resumed round also checks the blocks that were appended since it began.
      */
     Verifier inBackground(ReadThrottle slow, ScrubRound scrubbing) {
         throttle = slow;
@@ -145,8 +149,8 @@ public final class Verifier {
     }
 
     /**
-     * As {@link #run}, for a database that may be closed meanwhile. The next process that opens it may compact and
-     * erase, which would look like damage here.
+     * Runs the verification, but fails if the database was closed in the meantime. Another process may then have
+     * compacted or erased data, which would look like corruption here.
      *
      * @param open throws if the database is no longer open
      */
@@ -169,14 +173,15 @@ public final class Verifier {
         LedgerPoint recorded = files.recordedHead();
         IndexVersion manifest = files.manifest(id);
         while (live == null && manifest != null && !tables.hold(manifest)) {
-            // If another process has deleted a file, there is a newer manifest.
+            // A missing SSTable may have been deleted by another process, which then has written a newer manifest.
             IndexVersion newer = files.manifest(id);
             if (newer == null || newer.number() == manifest.number()) {
                 break;
             }
             manifest = newer;
         }
-        // Read this first. The index contains everything that readers see, and the ledger reaches at least as far.
+        // Read the visible entry count before pinning the index, so that the index and the ledger both contain at least
+        // these entries.
         long published = live == null ? 0 : live.entries();
         AuditState saved = round == null ? null : round.saved();
         LiveSstables pinned = null;
@@ -186,9 +191,9 @@ public final class Verifier {
             pinned = now.tables();
             content = live(now, saved == null ? published : saved.ledgerSums.end());
         }
-        List<RootClaim> remembered = new ArrayList<>(files.remembered(options, id));
-        remembered.addAll(files.backupCheckpoint());
-        List<RootClaim> claims = new ArrayList<>(remembered);
+        List<RootClaim> storedClaims = new ArrayList<>(files.remembered(options, id));
+        storedClaims.addAll(files.backupCheckpoint());
+        List<RootClaim> claims = new ArrayList<>(storedClaims);
         claims.addAll(scope.claims());
         bytesTotal = ledger.fileStats().bytesToRead()
                 + (scope.quick()
@@ -201,7 +206,8 @@ public final class Verifier {
         bytesDone = state.bytesDone;
         boolean inBackground = round != null;
         int threads = inBackground ? 1 : Runtime.getRuntime().availableProcessors();
-        // The tree's record must not be newer than the end of what is read.
+        // Open the tree's files before reading the end of the ledger, so that they cannot be ahead of the verified
+        // blocks.
         try (TreeAudit treeFiles = id == null || !start.isGenesis()
                         ? null
                         : TreeAudit.open(environment.fileSystem(), directory.tree(), id);
@@ -209,28 +215,28 @@ public final class Verifier {
                         threads,
                         inBackground,
                         () -> new BlockAudit(scope, new EntrySums(entriesEnd), new EntryHash(state.hashKey)))) {
-            follow();
+            refreshLedger();
             LedgerPoint end = ledger.head();
-            ErasureCheck erasures = new ErasureCheck(damages, ledger, scope, state);
-            RulesAudit rules = new RulesAudit(damages, start.isGenesis() && !scope.quick(), erasures, state);
+            ErasureCheck erasures = new ErasureCheck(findings, ledger, scope, state);
+            RulesAudit rules = new RulesAudit(findings, start.isGenesis() && !scope.quick(), erasures, state);
             restore(rules);
-            RootsAudit roots = new RootsAudit(damages, claims, treeFiles, start.isGenesis(), state);
+            RootsAudit roots = new RootsAudit(findings, claims, treeFiles, start.isGenesis(), state);
             LedgerAudit audit = auditLedger(pool, roots, treeFiles, state, end, recorded, manifest, rules, erasures);
-            boolean sound = start.isGenesis() && audit.soundEntries() == Long.MAX_VALUE && !isCut(audit);
-            checkSignatures(roots, remembered, id, rules, sound);
+            boolean sound = start.isGenesis() && audit.soundEntries() == Long.MAX_VALUE && !hasUnreadableEnd(audit);
+            checkSignatures(roots, storedClaims, id, rules, sound);
             boolean direct = audit.isDirect();
             if (!scope.quick()) {
-                follow();
+                refreshLedger();
                 erasures.finish(audit.end(), goOn -> rescan(start, end, goOn));
             }
-            CorruptionException behind = ledger.damage();
-            if (behind != null && !damages.ofLedger() && !erasures.accountsFor(behind)) {
-                damages.add(behind, audit.heightOfKnown());
+            CorruptionException knownCorruption = ledger.damage();
+            if (knownCorruption != null && !findings.ofLedger() && !erasures.accountsFor(knownCorruption)) {
+                findings.add(knownCorruption, audit.heightOfKnown());
             }
             if (!scope.quick()) {
                 files.checkKeys(rules.keys(), sound);
                 if (scope.table() != null && audit.covered() == 0) {
-                    damages.note("The given " + (scope.ofKey() ? "key" : "table")
+                    findings.note("The given " + (scope.ofKey() ? "key" : "table")
                             + " has no entries, so no entries were verified.");
                 }
                 files.checkBackups();
@@ -240,7 +246,7 @@ public final class Verifier {
             }
             progress.checked(bytesTotal, bytesTotal, audit.end().blocks());
             if (!direct) {
-                damages.note(
+                findings.note(
                         "The data was read from memory and not from a disk: the file system is in memory, or does not"
                                 + " allow reads past the system's cache.");
             }
@@ -250,9 +256,9 @@ public final class Verifier {
                     bytesDone,
                     (clock.nanos() - begin) / 1000,
                     direct,
-                    damages.failures(),
-                    damages.omitted(),
-                    damages.notes());
+                    findings.failures(),
+                    findings.omitted(),
+                    findings.notes());
         } finally {
             if (pinned != null) {
                 pinned.release();
@@ -270,39 +276,44 @@ public final class Verifier {
         try {
             rules.restore(ledger);
         } catch (CorruptionException e) {
-            // A block was damaged after this round had checked it. A new round finds that.
+            // A block became corrupt after this round had checked it. Restart from block 0, which will report it.
             Objects.requireNonNull(round).discard();
             throw e;
         }
     }
 
     /**
-     * Finds the present end of the ledger if another process may write to it. Then the ledger has everything that was
-     * read before from other files, and the entries that erase missing values.
+     * Reloads the end of the ledger if another process may be writing to it. The ledger then includes every block that
+     * the files read so far refer to, and the erasures of values that were found missing.
      */
-    private void follow() throws IOException {
+    private void refreshLedger() throws IOException {
         if (live == null && ledger.damage() == null) {
             ledger.refresh(ledger.head());
         }
     }
 
-    /** Whether blocks are missing at the end of the ledger, so that their content is unknown. */
-    private boolean isCut(LedgerAudit audit) {
+    /** Returns whether corruption hides blocks at the end of the ledger, so that their content is unknown. */
+    private boolean hasUnreadableEnd(LedgerAudit audit) {
         LedgerPoint head = ledger.head();
         return ledger.damage() != null && audit.end().blocks() <= (head == null ? 0 : head.blocks());
     }
 
-    /** @param sound whether the whole ledger was read and is good */
+    /**
+     * Checks the signatures of the checkpoints that the database has stored, and of those that the caller supplied.
+     *
+     * @param sound whether the whole ledger was read and is intact
+     */
     private void checkSignatures(
-            RootsAudit roots, List<RootClaim> remembered, @Nullable LedgerId id, RulesAudit rules, boolean sound)
+            RootsAudit roots, List<RootClaim> storedClaims, @Nullable LedgerId id, RulesAudit rules, boolean sound)
             throws IOException {
         List<VerifierKey> own =
                 rules.keys().values().stream().map(SystemTableHistory.Key::key).toList();
         boolean allKnown = sound && !scope.quick();
-        for (RootClaim claim : remembered) {
+        for (RootClaim claim : storedClaims) {
             List<VerifierKey> known = new ArrayList<>(own);
             if (!allKnown) {
-                // The private keys beside the ledger at least reveal whether the checkpoint was altered.
+                // Some keys of the ledger may be unknown. The private key files can still show whether the checkpoint
+                // was altered.
                 known.addAll(KeyFiles.of(directory, options)
                         .verifierKeys(claim.checkpoint().origin()));
             }
@@ -359,7 +370,7 @@ public final class Verifier {
             RulesAudit rules,
             ErasureCheck erasures)
             throws IOException {
-        LedgerAudit audit = new LedgerAudit(damages, tree, rules, erasures, state.point, this::ledgerRead, throttle);
+        LedgerAudit audit = new LedgerAudit(findings, tree, rules, erasures, state.point, this::ledgerRead, throttle);
         auditing = audit;
         if (recorded != null) {
             audit.expect("ledger/HEAD", recorded);
@@ -368,24 +379,24 @@ public final class Verifier {
         if (reached != null) {
             audit.expect(FilesAudit.MANIFEST, reached);
         }
-        CorruptionException behind = ledger.damage();
-        if (behind != null) {
-            audit.locate(behind);
+        CorruptionException knownCorruption = ledger.damage();
+        if (knownCorruption != null) {
+            audit.locate(knownCorruption);
         }
-        if (end != null || behind != null) {
-            try (LedgerScanner walk = scanner(state.point, end)) {
+        if (end != null || knownCorruption != null) {
+            try (LedgerScanner scan = scanner(state.point, end)) {
                 Pause.Findings soFar = () -> {
                     List<Failure> found = new ArrayList<>(
                             erasures.failuresSoFar(Objects.requireNonNull(live).index()));
                     Stream.concat(
                                     Stream.ofNullable(treeFiles).flatMap(each -> each.differences().stream()),
-                                    walk.frameIndexDamage().stream())
-                            .forEach(damage -> found.add(new Failure(damage, -1, -1, null, null)));
+                                    scan.frameIndexDamage().stream())
+                            .forEach(corruption -> found.add(new Failure(corruption, -1, -1, null, null)));
                     record(state, pool, audit, rules, treeFiles);
                     return found;
                 };
-                audit.run(walk, pool, pause(state, soFar));
-                walk.frameIndexDamage().forEach(damage -> damages.add(damage, -1));
+                audit.run(scan, pool, pause(state, soFar));
+                scan.frameIndexDamage().forEach(corruption -> findings.add(corruption, -1));
             }
         }
         record(state, pool, audit, rules, treeFiles);
@@ -398,15 +409,15 @@ public final class Verifier {
                 LedgerScanner.fileName(last.place()),
                 last.place().offset(),
                 audit.endsUnreadable());
-        ledger.recoveryNotes().forEach(damages::note);
+        ledger.recoveryNotes().forEach(findings::note);
         String unfinished = ledger.unfinished();
         if (unfinished != null && directory.writer() == null) {
-            damages.note(unfinished);
+            findings.note(unfinished);
         }
         return audit;
     }
 
-    /** Brings the state to the last block that was checked. No batch may be waiting. */
+    /** Updates the {@link AuditState} to the last block checked. No batch may be in flight in the pool. */
     private static void record(
             AuditState state, AuditPool pool, LedgerAudit audit, RulesAudit rules, @Nullable TreeAudit treeFiles) {
         state.point = audit.end();
@@ -415,27 +426,30 @@ public final class Verifier {
         rules.record();
     }
 
-    /** Null unless this is a round in the background. */
+    /** Returns the hook that periodically saves a background round's state; null for a foreground verification. */
     private @Nullable Pause pause(AuditState state, Pause.Findings more) {
         if (round == null) {
             return null;
         }
-        return new Pause(round, state, damages, () -> {
+        return new Pause(round, state, findings, () -> {
             state.bytesDone = bytesDone;
             return more.get();
         });
     }
 
-    /** A damaged ledger may continue after the end that it knows. */
+    /**
+     * Opens a scan from {@code start} to {@code end}. A corrupt ledger is scanned to the end of its files instead,
+     * because more blocks may follow the corruption.
+     */
     private LedgerScanner scanner(LedgerPoint start, @Nullable LedgerPoint end) throws IOException {
         return new LedgerScanner(
                 environment.fileSystem(), directory.ledger(), start, ledger.damage() == null ? end : null);
     }
 
-    /** Reads the readable blocks again, until the predicate returns false. */
+    /** Passes the readable blocks to the predicate again, until it returns false. */
     private void rescan(LedgerPoint start, @Nullable LedgerPoint end, Predicate<LedgerBlock> goOn) throws IOException {
-        try (LedgerScanner walk = scanner(start, end)) {
-            for (LedgerScanStep step; (step = walk.next()) != null; ) {
+        try (LedgerScanner scan = scanner(start, end)) {
+            for (LedgerScanStep step; (step = scan.next()) != null; ) {
                 RawBlock raw = step.block();
                 if (raw == null) {
                     continue;
@@ -463,7 +477,7 @@ public final class Verifier {
                 audit == null ? 0 : audit.end().blocks());
     }
 
-    /** Compares the index with the ledger. Returns whether all SSTables were read from the disk. */
+    /** Compares the index with the ledger. Returns whether all SSTables were read with direct I/O. */
     private boolean auditIndex(
             AuditPool pool,
             IndexComparison.IndexContent content,
@@ -475,40 +489,42 @@ public final class Verifier {
         SpansCheck spans = files.spans(ledger);
         IndexComparison index = new IndexComparison(
                 tables, directory.root(), content, spans, scope, state, start.entries(), this::ledgerRead, throttle);
-        boolean whole = index.read(pool, damages, pause(state, spans::failures));
+        boolean whole = index.read(pool, findings, pause(state, spans::failures));
         EntrySums sums = state.ledgerSums;
         List<Integer> differing = new ArrayList<>(sums.differing(index.sums()));
         long sound = Math.min(audit.soundEntries(), audit.end().entries());
-        differing.removeIf(stretch -> Math.min(sums.begin(stretch + 1), content.end()) > sound);
+        differing.removeIf(range -> Math.min(sums.begin(range + 1), content.end()) > sound);
         if (!whole) {
-            damages.note("The index was not compared with the ledger, because a part of it cannot be read.");
+            findings.note("The index was not compared with the ledger, because a part of it cannot be read.");
         } else if (!differing.isEmpty()) {
             Failure unnamed = new Failure(
                     "index/", 0, -1, "index and ledger differ near sequence " + sums.begin(differing.get(0)));
             if (round != null) {
-                round.found(List.of(unnamed)); // Naming the entries reads the index again.
+                round.found(List.of(
+                        unnamed)); // Report the mismatch now, because identifying the entries rereads the index and
+                // takes long.
             }
             try {
-                new IndexDifferences(index, ledger, scope, new EntryHash(state.hashKey), damages).name(differing);
+                new IndexDifferences(index, ledger, scope, new EntryHash(state.hashKey), findings).name(differing);
             } catch (CorruptionException e) {
-                damages.note("The index differs from the ledger, and not all differences could be determined: "
+                findings.note("The index differs from the ledger, and not all differences could be determined: "
                         + e.getMessage() + ".");
             }
-            if (damages.isEmpty()) {
-                damages.add(unnamed);
+            if (findings.isEmpty()) {
+                findings.add(unnamed);
             }
         } else if (sound < content.end()) {
-            damages.note("The index was compared with the ledger only up to the damage.");
+            findings.note("The index was compared with the ledger only up to the damage.");
         } else {
-            spans.failures().forEach(damages::add);
-            if (start.isGenesis() && damages.isEmpty()) {
+            spans.failures().forEach(findings::add);
+            if (start.isGenesis() && findings.isEmpty()) {
                 checkUnique(content, rules);
             }
         }
         return index.isDirect();
     }
 
-    /** Looks for write-once keys with two entries. Uses the index, which is known to be correct by now. */
+    /** Looks for write-once keys with more than one entry. It uses the index, which has been verified by now. */
     private void checkUnique(IndexComparison.IndexContent content, RulesAudit rules) throws IOException {
         if (live != null) {
             try (SstableCache cache = new SstableCache(
@@ -520,8 +536,8 @@ public final class Verifier {
         if (ledger.head() == null) {
             return;
         }
-        // The index on disk may end before the ledger. Opening it adds the missing blocks in memory, if they are not
-        // too many.
+        // The index on disk may end before the ledger does. Opening it replays the missing blocks into memory, unless
+        // there are too many.
         OpenLedger opened = indexes.open(directory, options);
         LsmIndex index = opened.index();
         try (index) {
@@ -532,7 +548,7 @@ public final class Verifier {
                     rules,
                     index::acquire);
         } catch (IndexBehindException e) {
-            damages.note(
+            findings.note(
                     "It could not be checked whether write-once keys have only one entry: " + e.getMessage() + ".");
         } finally {
             opened.ledger().abandon();
@@ -541,7 +557,7 @@ public final class Verifier {
 
     private void checkUnique(IndexComparison.IndexContent content, RulesAudit rules, LevelCursor.SstableOpener opener)
             throws IOException {
-        UniqueKeyAudit keys = new UniqueKeyAudit(content, opener, ledger, scope, damages);
+        UniqueKeyAudit keys = new UniqueKeyAudit(content, opener, ledger, scope, findings);
         for (TableName table : rules.used()) {
             if (isCovered(table) && rules.catalog().of(table).policy() == TablePolicy.WRITE_ONCE) {
                 keys.check(table);
@@ -556,7 +572,7 @@ public final class Verifier {
         return scope.table() == null || table.equals(scope.table());
     }
 
-    /** Verifies a database that is not open in this process; see {@code BlockDb.verify}. */
+    /** Verifies a database that is not open in this process, for {@code BlockDb.verify}. */
     public static VerifyReport closed(
             Path directory,
             Options options,
@@ -584,8 +600,8 @@ public final class Verifier {
     }
 
     private static VerifyReport failed(CorruptionException e) {
-        CorruptionCollector damages = new CorruptionCollector();
-        damages.add(e, -1);
-        return new VerifyReport(0, 0, 0, 0, true, damages.failures(), 0, List.of());
+        CorruptionCollector findings = new CorruptionCollector();
+        findings.add(e, -1);
+        return new VerifyReport(0, 0, 0, 0, true, findings.failures(), 0, List.of());
     }
 }

@@ -13,23 +13,23 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a checked evidence file says to its question.
+ * The query result in a checked evidence file. {@link AnswerRow#of} derives its rows.
  *
- * @param question as the file has it. The caller compares it with its own
- * @param parts one for each ledger
+ * @param question the query as the file states it. The caller must compare it with the query that it expects
+ * @param parts the file's parts, one for each ledger
  */
 public record Answer(EvidenceQuestion question, List<Evidence.Part> parts) {
     /**
-     * The period in one ledger.
+     * The queried range of blocks in one ledger, and what the file shows of it.
      *
-     * @param start its first block
-     * @param end the block after its last one
-     * @param startTime the time of the block before {@code start}
-     * @param endTime the time of the block before {@code end}
-     * @param listed the sequences of the writes and erasures that belong to the answer
-     * @param writes how many of these are writes
-     * @param count null if the part has none
-     * @param rootHeight the later of the blocks that have its two roots; -1 without roots
+     * @param start the height of the period's first block
+     * @param end the height after the period's last block
+     * @param startTime the timestamp of the block before {@code start}, in microseconds since the Unix epoch
+     * @param endTime the timestamp of the block before {@code end}, in microseconds since the Unix epoch
+     * @param listed the sequences of the period's writes and erasures that belong to the result
+     * @param writes how many of the listed entries are writes
+     * @param count the signed count of the table's writes in the period; null if the part has none
+     * @param rootHeight the height of the later of the blocks that contain the part's two table roots; -1 without roots
      */
     public record Period(
             long start,
@@ -43,14 +43,14 @@ public record Answer(EvidenceQuestion question, List<Evidence.Part> parts) {
             long rootHeight) {}
 
     /**
-     * A signed count.
+     * A signed count of a table's writes in a period.
      *
      * @param writes the number of the table's entries in the period
-     * @param signers how many have signed it; 0 if they are fewer than the threshold
+     * @param signers how many signers have signed the count; 0 if they are fewer than the threshold
      */
     public record Count(long writes, int signers) {}
 
-    /** The entries of each record, in the given order. */
+    /** Groups revisions by key, and keeps their given order within each key. */
     static NavigableMap<byte[], List<Evidence.Revision>> byKey(List<Evidence.Revision> revisions) {
         NavigableMap<byte[], List<Evidence.Revision>> records = new TreeMap<>(Arrays::compareUnsigned);
         revisions.forEach(each -> records.computeIfAbsent(each.entry().key(), key -> new ArrayList<>())
@@ -58,7 +58,7 @@ public record Answer(EvidenceQuestion question, List<Evidence.Part> parts) {
         return records;
     }
 
-    /** The periods, in the order of the shards. */
+    /** Returns the queried period of each ledger, in shard order. */
     public List<Period> periods() {
         return parts.stream().map(part -> Objects.requireNonNull(part.period())).toList();
     }
@@ -67,20 +67,28 @@ public record Answer(EvidenceQuestion question, List<Evidence.Part> parts) {
         return periods().stream().map(period -> Objects.requireNonNullElse(period.count, new Count(0, 0)));
     }
 
-    /** The fewest signers of a count; 0 if a part has none. */
+    /**
+     * Returns the smallest number of signers among the parts' counts. Returns 0 if a part has no count, or too few
+     * signers.
+     */
     int signers() {
         return counts().mapToInt(Count::signers).min().orElseThrow();
     }
 
+    /** Returns the number of writes in the period according to the signed counts, summed over all parts. */
     long counted() {
         return counts().mapToLong(Count::writes).sum();
     }
 
+    /** Returns the number of writes that the result lists, summed over all parts. */
     long shown() {
         return periods().stream().mapToLong(Period::writes).sum();
     }
 
-    /** The last blocks before a bound of each period. */
+    /**
+     * Returns the cross-shard snapshot that ends just before the given bound, the start or the end, of each ledger's
+     * period.
+     */
     public Cut cut(ToLongFunction<Period> bound) {
         return new Cut(
                 periods().stream().map(period -> bound.applyAsLong(period) - 1).toList());

@@ -25,10 +25,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the lines that a part has only if it answers a question, by the steps of docs/internals/evidence-questions.md.
- * Its caller reads the others.
+ * Checks the lines that occur only in the part of an evidence file that answers a query: the listed entries, the count,
+ * the roots or totals, and the state proofs. It follows the steps of docs/internals/evidence-questions.md.
+ * {@link EvidencePartChecker} reads all other lines.
  *
- * <p>Threading: one thread; used once.
+ * <p>Threading: not thread-safe. An instance is used once.
  */
 final class AnswerChecker {
     private final EvidencePartChecker part;
@@ -44,12 +45,18 @@ final class AnswerChecker {
 
     private Coverage.Proves proves = Coverage.Proves.NOTHING;
 
-    /** What the second root or totals say: the table has that many entries in that many blocks. */
+    /**
+     * The table's cumulative entry count according to the later of the two roots or totals, which cover the first
+     * {@link #laterBlocks} blocks.
+     */
     private long laterEntries;
 
     private long laterBlocks;
 
-    /** False if a proof of state rests on the signers' word that the table has not changed since its root. */
+    /**
+     * Whether every state proof has a root that itself covers the queried state. False if one relies on the signers'
+     * confirmation that the table has not changed since its root.
+     */
     private boolean statesHaveRoots = true;
 
     AnswerChecker(EvidencePartChecker part, Keyring keyring, Evidence.Beginning beginning, Bounds bounds) {
@@ -67,7 +74,10 @@ final class AnswerChecker {
         return entry != null && entry.height() >= start && entry.height() < end;
     }
 
-    /** Checks that the entries belong to the period, and reads which of them are rows. */
+    /**
+     * Checks that the part has only entries that the period needs, and determines which of them belong to the result.
+     * For a filtered log, this reads the line {@code listed}.
+     */
     void entries(List<Evidence.Revision> revisions) throws MalformedException, ProofException {
         for (List<Evidence.Revision> history : Answer.byKey(revisions).values()) {
             require(
@@ -102,7 +112,10 @@ final class AnswerChecker {
         }
     }
 
-    /** Reads the count, the roots or totals, and the proofs of state. */
+    /**
+     * Reads and checks the evidence of completeness: the count, the roots or totals, and the state proofs. Returns the
+     * part's period.
+     */
     Answer.Period completeness(List<Evidence.Revision> revisions) throws MalformedException, ProofException {
         boolean hasPeriod = question.kind() != EvidenceQuestion.Kind.FIND;
         Answer.Count count = hasPeriod && part.isNext("count") ? count() : null;
@@ -112,12 +125,13 @@ final class AnswerChecker {
         if (hasTotals) {
             totals(count, Corrections.count(revisions, start));
         }
-        // One member can add false roots or totals. A reader who requires several signers must not depend on these
-        // alone.
+        // A single member can write false roots or totals. With a threshold above 1, they therefore prove nothing
+        // unless enough signers have also signed the count.
         if (keyring.threshold() > 1 && (count == null || count.signers() == 0)) {
             proves = Coverage.Proves.NOTHING;
         }
-        // Without the states, a file with an older value as "before" would be proved.
+        // Roots or totals require state proofs. Otherwise a file that shows an outdated value as "before" would count
+        // as proved.
         if (hasRoots || hasTotals || part.isNext("state")) {
             for (List<Evidence.Revision> history : Answer.byKey(revisions).values()) {
                 for (long blocks : question.provedAt(start, end)) {
@@ -142,12 +156,16 @@ final class AnswerChecker {
                 .count();
     }
 
-    /** How far the lines that were read prove the answer. */
+    /**
+     * Returns what the checked lines prove to be complete, and up to which block. Call it after {@link #completeness}.
+     */
     Coverage coverage() {
-        boolean knowsRows = beginning.tellsOfBreaks() ? question.isAnsweredByWrites() : listedWrites() == writes.size();
-        // An idle table gets no new root. Its old one fits, but says nothing about later blocks.
+        boolean writesDetermineRows =
+                beginning.tellsOfBreaks() ? question.isAnsweredByWrites() : listedWrites() == writes.size();
+        // The later root must reach the end of the period. An idle table's old root matches the writes, but says
+        // nothing about later blocks.
         boolean reaches = laterBlocks >= end || (question.to() == null && laterBlocks > start);
-        return proves != Coverage.Proves.NOTHING && knowsRows && reaches && statesHaveRoots
+        return proves != Coverage.Proves.NOTHING && writesDetermineRows && reaches && statesHaveRoots
                 ? part.coverage.build(proves, Math.min(laterBlocks, end))
                 : part.coverage.build(Coverage.Proves.NOTHING, end);
     }
@@ -174,7 +192,10 @@ final class AnswerChecker {
         return new Answer.Count(counted, signers >= keyring.threshold() ? signers : 0);
     }
 
-    /** Refuses a part that contradicts a number of writes which the ledger shows within the period. */
+    /**
+     * Rejects the part if its signed count, or an unfiltered list of writes, is below the number of writes that the
+     * roots or totals show within the period.
+     */
     private void requireAtLeast(long shown, String by, Answer.@Nullable Count count) throws ProofException {
         String numbers = "the " + by + " show at least " + shown;
         require(count == null || shown <= count.writes(), "the count of the writes is false: " + numbers);
@@ -200,7 +221,10 @@ final class AnswerChecker {
         }
     }
 
-    /** Returns the later of the blocks that have the roots. */
+    /**
+     * Reads and checks the two table roots around the period. Returns the height of the later of the blocks that
+     * contain them.
+     */
     private long roots(Answer.@Nullable Count count) throws MalformedException, ProofException {
         ReceiptPair both = new ReceiptPair(part, beginning, "roots");
         Receipt older = both.older;
@@ -223,7 +247,10 @@ final class AnswerChecker {
         return Math.max(newer.height(), older == null ? 0 : older.height());
     }
 
-    /** The proof must find the record's newest entry that the file has among the first blocks. */
+    /**
+     * Reads a record's state proof after the given number of blocks. It must find the same newest entry as the file
+     * shows for those blocks, or none if the file shows none.
+     */
     private void state(List<Evidence.Revision> history, long blocks) throws MalformedException, ProofException {
         ProvedEntry oldest = history.get(0).entry();
         ProvedState state =

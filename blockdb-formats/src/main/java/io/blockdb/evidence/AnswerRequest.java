@@ -22,16 +22,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A question, with what all parts of its file have in common. Members send this record to each other.
+ * The request for one part of a query's evidence file: the query, and the values that all parts must share. Cluster
+ * members send this record to each other.
  *
- * @param question what is asked
- * @param authors the question's author, as the ledger may have it. Only the first ledger knows the names
- * @param fromTime decides what had expired when the period began
- * @param toTime the same for its end
- * @param made when the file was begun
- * @param page the {@link EvidencePage#hash} of the page around the parts
- * @param rights what the file may show
- * @param complete whether it gets the count, the roots and the proofs of state
+ * @param question the query
+ * @param authors the query's author filter, with principal names also resolved to ids. It is resolved once, because
+ *     only shard 0 stores the names
+ * @param fromTime the time at which expiry is evaluated for the start of the period, in microseconds since the Unix
+ *     epoch
+ * @param toTime the corresponding time for the end of the period
+ * @param made when the creation of the file began, in microseconds since the Unix epoch
+ * @param page the {@link EvidencePage#hash} of the HTML page around the parts
+ * @param rights what the requester is permitted to see
+ * @param complete whether to include the evidence of completeness: the count, the roots or totals, and the state proofs
  */
 public record AnswerRequest(
         EvidenceQuestion question,
@@ -43,9 +46,10 @@ public record AnswerRequest(
         EvidenceRights rights,
         boolean complete) {
     /**
-     * Resolves the moments and the author of a question, as a list of changes does.
+     * Creates the request for a query. Resolves its points in time and its author as a diff does, and rejects a query
+     * whose result would mislead.
      *
-     * @param store all ledgers
+     * @param store the whole database, with all its shards
      * @throws IllegalArgumentException if the period does not exist, the author cannot be looked up, or a filter cannot
      *     read its field
      */
@@ -58,7 +62,8 @@ public record AnswerRequest(
                     "the period is empty, because a date means its end: for one day, give the day before as 'from'");
         }
         List<String> authors = question.diff().authors();
-        // Only the changes themselves show that an end user was taken for a principal. The moments need no key.
+        // Resolving the points in time needs no keys, so the range is normally empty. With an author filter, only the
+        // actual changes can reveal that an end user's name was mistaken for a principal's.
         KeyRange keys = authors.isEmpty() ? KeyRange.between(new byte[1], new byte[1]) : question.range();
         StoreSnapshot end = Task.await(store.read(EvidenceQuestion.point(question.to())));
         DiffResult resolved = end.diff(
@@ -70,10 +75,11 @@ public record AnswerRequest(
                         .keysOnly()
                         .limit(1),
                 rights::mayName);
-        // The file cannot carry a warning.
-        // Without one, it would suggest that an author did nothing, although nobody searched for that author.
+        // An evidence file cannot carry a warning, so any warning rejects the query. Otherwise the file could suggest
+        // that an author did nothing, although that author was never searched for.
         List<String> warnings = new ArrayList<>(resolved.notes().warnings());
-        // Which entries are left out depends on all filters and all pages.
+        // Warnings about omitted entries of several users depend on all filters and all pages, so they are recomputed
+        // below.
         warnings.removeAll(resolved.notes().leftOut());
         if (warnings.isEmpty()
                 && !(authors.isEmpty() && question.text("reference").isEmpty())) {
@@ -88,7 +94,7 @@ public record AnswerRequest(
             throw new IllegalArgumentException("the file would not answer the question. " + String.join(" ", warnings));
         }
         if (!question.text("where").isBlank()) {
-            refuseGaps(
+            rejectUnreadableFields(
                     switch (question.kind()) {
                         case DIFF -> gapsOfEmptyDiff(end, resolved.start(), question, rights);
                         case LOG -> gapsOfEmptyLog(end, resolved.start(), question, rights);
@@ -108,8 +114,9 @@ public record AnswerRequest(
     }
 
     /**
-     * The request for a member that may run release 0.5.0. To prove an answer that has only {@link Corrections}, that
-     * release adds all other corrected records, with their values. It adds none if it is asked for no proof.
+     * Returns the request to send to a member that may run release 0.5.0. For a query that selects only
+     * {@link Corrections}, it omits the evidence of completeness, for which that release would disclose all other
+     * corrected records with their values.
      */
     public AnswerRequest forOlderMember() {
         return Corrections.areAskedBy(question)
@@ -143,10 +150,10 @@ public record AnswerRequest(
     }
 
     /**
-     * A field that some records lack is usual. One that none has, or that cannot be compared, makes an empty answer
-     * worthless.
+     * Rejects an empty result if the {@code where} condition names a field that no value has, or that could not be
+     * compared. A field that only some records lack is normal.
      */
-    private static void refuseGaps(List<Hits.Gap> gaps) {
+    private static void rejectUnreadableFields(List<Hits.Gap> gaps) {
         for (Hits.Gap gap : gaps) {
             if (gap.unknown() || gap.unreadable() > 0) {
                 String reason = gap.unknown()

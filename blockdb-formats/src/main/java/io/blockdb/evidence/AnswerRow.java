@@ -16,19 +16,20 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A row of the list that a question asks for. It is derived from checked entries.
+ * One row of the query result in an evidence file. The checker derives it from verified entries; the file does not
+ * store rows.
  *
  * @param entry in a log, the write or the erasure; otherwise the record's newest entry
- * @param kind what has happened. A record that a search has found counts as added
- * @param before the value before; null if there was none
- * @param after the value afterwards; null if there is none
+ * @param kind the kind of change. A record that a search has found counts as added
+ * @param before the entry with the value before the change; null if there was no value
+ * @param after the entry with the value after the change; null if there is no value
  */
 public record AnswerRow(
         ProvedEntry entry,
         RecordChange.Kind kind,
         @Nullable ProvedEntry before,
         @Nullable ProvedEntry after) {
-    /** The rows of an answer, by shard and key. */
+    /** Derives the rows of a query result, ordered by shard and then by key. */
     public static List<AnswerRow> of(Answer answer) throws IOException {
         EvidenceQuestion question = answer.question();
         long fromTime = time(answer, question.from(), Answer.Period::startTime);
@@ -44,18 +45,24 @@ public record AnswerRow(
                 rows.addAll(
                         question.kind() == EvidenceQuestion.Kind.DIFF
                                 ? change(history, listed, new ChangeBuilder<>(wanted, fromTime, toTime))
-                                : steps(history, listed));
+                                : logRows(history, listed));
             }
         }
         return rows;
     }
 
-    /** The key of its record. The entry of an erasure has a key of its own. */
+    /**
+     * Returns the key of the row's record. This may differ from the key of {@code entry}, since an erasure is an entry
+     * of {@code _erasures}.
+     */
     byte[] key() {
         return Objects.requireNonNullElse(before, entry).key();
     }
 
-    /** The time that decides what had expired at a moment. */
+    /**
+     * Returns the time at which expiry is evaluated for a point in time, in microseconds since the Unix epoch: its
+     * explicit time, or else the latest timestamp of its last blocks across all shards.
+     */
     private static long time(Answer answer, @Nullable String moment, ToLongFunction<Answer.Period> ofBlock) {
         return Objects.requireNonNullElse(
                 EvidenceQuestion.point(moment).micros(),
@@ -86,14 +93,14 @@ public record AnswerRow(
                 after == null ? null : after.entry));
     }
 
-    private static List<AnswerRow> steps(List<Evidence.Revision> history, Set<Long> listed) {
+    private static List<AnswerRow> logRows(List<Evidence.Revision> history, Set<Long> listed) {
         List<AnswerRow> rows = new ArrayList<>();
         ProvedEntry last = null;
         for (Evidence.Revision revision : history) {
             ProvedEntry entry = revision.entry();
             ProvedEntry erasure = revision.erasure();
             if (listed.contains(entry.sequence())) {
-                rows.add(step(last, entry));
+                rows.add(logRow(last, entry));
             }
             if (erasure != null && listed.contains(erasure.sequence())) {
                 rows.add(new AnswerRow(erasure, RecordChange.Kind.ERASED, entry, null));
@@ -103,16 +110,16 @@ public record AnswerRow(
         return rows;
     }
 
-    private static AnswerRow step(@Nullable ProvedEntry last, ProvedEntry write) {
+    private static AnswerRow logRow(@Nullable ProvedEntry last, ProvedEntry write) {
         RecordChange.Kind kind = Corrections.kindOf(last, write);
         return new AnswerRow(
                 write, kind, kind == RecordChange.Kind.ADDED ? null : last, write.deletion() ? null : write);
     }
 
     /**
-     * Counts rows, and adds up their fields as {@code diff} does.
+     * Counts the rows by kind, and sums the given fields as {@code diff} does.
      *
-     * @throws IllegalArgumentException if the fields cannot be read
+     * @throws IllegalArgumentException if the list of fields cannot be parsed
      */
     public static DiffTotals totals(List<AnswerRow> rows, String fields) {
         TotalsBuilder totals = new TotalsBuilder(fields);

@@ -21,26 +21,30 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts a question to one ledger, and collects the entries that show the answer. It gives up as soon as they cannot fit.
+ * Runs the query of an evidence file on one ledger, and collects the entries that the file needs to show the result. It
+ * fails early, as soon as a lower bound on their size exceeds the limit.
  *
- * <p>Threading: one thread; used once.
+ * <p>Threading: not thread-safe. An instance is used once.
  */
 final class AnswerSelector {
     private static final int HISTORY_ENTRIES = 1000;
     private static final int HISTORY_BYTES = 1 << 20;
 
-    /** Generous sizes of a receipt and of a proof of state, so that a suggested period fits. */
+    /**
+     * A generous estimate of a receipt's size in bytes, like {@link #STATE_BYTES} for a state proof, so that the
+     * shorter period which {@link #laterStart} suggests will fit.
+     */
     private static final int RECEIPT_BYTES = 4 << 10;
 
     private static final int STATE_BYTES = 16 << 10;
 
-    /** The selected records. */
+    /** The keys of the records that the query selects. */
     final NavigableSet<byte[]> keys = new TreeSet<>(Arrays::compareUnsigned);
 
-    /** Their entries that the part needs. */
+    /** The entries of the selected records that the file must contain, as a map from sequence to key. */
     final NavigableMap<Long, byte[]> keysBySequence = new TreeMap<>();
 
-    /** The rows of a log. */
+    /** For a log query, the sequences of the writes and erasures that match. */
     final NavigableSet<Long> listed = new TreeSet<>();
 
     private final AnswerRequest request;
@@ -65,7 +69,7 @@ final class AnswerSelector {
         }
     }
 
-    /** The selected entries that lie in the period. */
+    /** Returns the sequences of the selected entries that lie in the period. */
     NavigableSet<Long> writes() {
         return keysBySequence.navigableKeySet().tailSet(from.sequence(), true);
     }
@@ -94,7 +98,7 @@ final class AnswerSelector {
     }
 
     private void selectHits() throws IOException {
-        // The file's own date decides what has expired, so that the question has the same answer later.
+        // Evaluate expiry at a time that the file records, so that rerunning the query later gives the same result.
         Snapshot state = (question.text("since_expired").isEmpty() ? to.dated(request.made()) : to).withSinceExpired();
         Query query = question.search();
         KeyRange range = question.range();
@@ -114,7 +118,8 @@ final class AnswerSelector {
         byte[] key = change.key();
         if (keys.add(key)) {
             long before = Math.max(0, from.newestSequence(question.table(), key));
-            // The events name the older entries that were erased. If there are too many events, only the history does.
+            // The change's events name the older entries that were erased in the period. If the events are truncated,
+            // scan the whole history for them.
             for (long next = change.eventCount() > change.events().size() ? 0 : before; next >= 0; ) {
                 HistoryPage page = to.history(question.table(), key, next, HISTORY_ENTRIES, HISTORY_BYTES);
                 for (Revision entry : page.revisions()) {
@@ -140,10 +145,11 @@ final class AnswerSelector {
     }
 
     /**
-     * A time after which the rest of the period fits into some bytes, by an estimate. Null if its last block is too
+     * Suggests a later start time for a period that is too large, such that the remainder is estimated to fit into
+     * {@code bytesMax}. Returns microseconds since the Unix epoch, or null if even the newest writes alone are too
      * large.
      *
-     * @param states how many proofs of state a record needs
+     * @param states the number of state proofs that each record needs
      */
     @Nullable
     Long laterStart(long bytesMax, int states) throws IOException {

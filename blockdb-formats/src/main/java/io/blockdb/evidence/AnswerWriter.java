@@ -28,19 +28,24 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes one ledger's part of the answer to a question. docs/internals/evidence-questions.md has the format.
+ * Writes one ledger's part of an evidence file for a query: the receipts of the result, and the evidence that it is
+ * complete. docs/internals/evidence-questions.md specifies the format.
  *
- * <p>Threading: one thread. An instance writes one part.
+ * <p>Threading: not thread-safe. An instance writes one part.
  */
 public final class AnswerWriter {
-    /** The first version of the format that has questions. */
+    /** The first version of the evidence file format that supports queries. */
     static final int FIRST_VERSION = 3;
 
-    /** How often a part is begun again because a block that was on its way has moved a bound. */
+    /**
+     * The maximum number of attempts to write a part. An attempt is discarded if a concurrently committed block moves a
+     * bound of the period.
+     */
     private static final int ATTEMPTS = 3;
 
     /**
-     * A root is written soon after its blocks. So those next to a bound are among this many entries of {@code _state}.
+     * How many of the table's entries in {@code _state} are searched for the roots next to a bound of the period. Few
+     * suffice, because a root is written soon after the blocks that it covers.
      */
     private static final int ROOTS_NEARBY = 16;
 
@@ -53,20 +58,24 @@ public final class AnswerWriter {
     private final @Nullable ShardLayout layout;
     private final int bytesMax;
 
-    /** Whether the part gets proofs of state. */
+    /** Whether the part includes state proofs. Cleared if the table root that they need cannot be written. */
     private boolean proved;
 
     private EvidenceWriter part;
 
-    /** The blocks from {@code start} to before {@code end}. */
+    /** The range of blocks from height {@code start} (inclusive) to {@code end} (exclusive). */
     private record Blocks(long start, long end) {}
 
     private record RootEntry(long sequence, long blocks, long entries) {
-        /** Block 0 has no entry of a client, so this needs no receipt. */
+        /** The implicit root after block 0, which has no client entries. It needs no receipt. */
         static final RootEntry EMPTY = new RootEntry(-1, 1, 0);
     }
 
-    /** @param bytesMax what is left of {@link EvidenceWriter#BYTES_MAX} */
+    /**
+     * Prepares to write the part of one ledger.
+     *
+     * @param bytesMax the part's size limit in bytes: what earlier parts have left of {@link EvidenceWriter#BYTES_MAX}
+     */
     public AnswerWriter(Replica replica, EvidenceWriter.Cosigners cosigners, AnswerRequest request, int bytesMax)
             throws IOException {
         request.question().requireAnswerable();
@@ -87,25 +96,26 @@ public final class AnswerWriter {
     }
 
     /**
-     * Returns the part in version 3.
+     * Writes and returns the part in format version 3.
      *
-     * @param checkpoints signs the ledger as it is
-     * @param anchors what the anchors have accepted so far
+     * @param checkpoints returns a signed checkpoint of the ledger's current state
+     * @param anchors the checkpoints that the anchors have accepted so far
      * @throws StoreException if the part is too large, or an anchor contradicts the ledger
      * @throws io.blockdb.db.CheckpointPendingException if the count or the root is not ready yet
      */
     public byte[] write(Task<Checkpoint> checkpoints, List<AnchoredCheckpoint> anchors) throws IOException {
-        writeRoot(); // The checkpoint must cover the root of the last write.
+        writeRoot(); // The checkpoint must cover the last write's root.
         Checkpoint head = checkpoints.run();
         Blocks period = period(head.treeSize(), head.treeSize());
-        // The count may be pending, so it comes before all work that each request would repeat.
+        // Count first. A long count makes the caller retry, and each retry would repeat all work that precedes it.
         Checkpoint count = count(period, head);
         try {
-            confirmRoot(head.treeSize()); // An older confirmation could not be proved to continue the checkpoint.
+            // Confirm the root again: in version 3, the checkpoint of a state proof must extend the part's checkpoint.
+            confirmRoot(head.treeSize());
             AnswerSelector selected = select(period);
             part.beginning(FIRST_VERSION, head, request.page(), request.made(), question::write);
             part.bounds(period.start, period.end, head);
-            records(selected, count, head);
+            writeRecords(selected, count, head);
             roots(period, count, selected.writes(), head);
             return part.end(head, anchors);
         } catch (StoreException e) {
@@ -114,10 +124,11 @@ public final class AnswerWriter {
     }
 
     /**
-     * Returns the part in version 4. That may add totals to the ledger.
+     * Writes and returns the part in format version 4. This may append totals to the ledger.
      *
-     * @param recording that of the table and the period, in all shards
-     * @param admin whether the caller may raise the level for totals
+     * @param recording the source and recording gaps of the table in the period, across all shards
+     * @param admin whether the caller is an administrator, who may raise the feature version for totals and has no rate
+     *     limit on them
      */
     public byte[] write(
             Task<Checkpoint> checkpoints, List<AnchoredCheckpoint> anchors, Recording recording, boolean admin)
@@ -125,21 +136,23 @@ public final class AnswerWriter {
         writeRoot();
         long time = timeToReach(recording);
         for (int attempt = 1; attempt <= ATTEMPTS; attempt++) {
-            long present = attempt < ATTEMPTS ? present(time, admin) : size();
-            Blocks period = period(size(), present);
+            long openEnd = attempt < ATTEMPTS ? openEnd(time, admin) : size();
+            Blocks period = period(size(), openEnd);
             confirmRoot(period.end);
-            // While the clock is behind the question's time, the totals themselves move its bound.
+            // Record no totals in the last attempt. While the clock is behind the query's time, their own block moves
+            // the period's end.
             boolean totals = attempt < ATTEMPTS && recordTotals(period, time, admin);
             if (isCounted()) {
                 long unused =
-                        db.engine().count(table, period.start, period.end); // It may be pending, so it comes early.
+                        db.engine().count(table, period.start, period.end); // Count early: a long count forces a retry.
             }
             try {
                 AnswerSelector selected = select(period);
-                // It is signed last. Whoever compares it with their own checkpoint thereby compares every root.
+                // Sign the part's checkpoint last, so that it covers all roots and totals. A reader compares only this
+                // checkpoint with their own.
                 Checkpoint head = checkpoints.run();
                 if (period.equals(period(head.treeSize(), period.end))) {
-                    lines(period, recording, selected, totals, head);
+                    writeLines(period, recording, selected, totals, head);
                     return part.end(head, anchors);
                 }
             } catch (StoreException e) {
@@ -152,13 +165,14 @@ public final class AnswerWriter {
                 "the ledger still gets blocks from before the question's time: repeat the request later");
     }
 
-    private void lines(Blocks period, Recording recording, AnswerSelector selected, boolean totals, Checkpoint head)
+    private void writeLines(
+            Blocks period, Recording recording, AnswerSelector selected, boolean totals, Checkpoint head)
             throws IOException {
         Checkpoint count = count(period, head);
         part.beginning(EvidenceWriter.VERSION, head, request.page(), request.made(), question::write);
         part.bounds(period.start, period.end, head);
         part.line(json -> RecordingLine.write(recording, json));
-        records(selected, count, head);
+        writeRecords(selected, count, head);
         if (totals) {
             var recorded = db.engine().totals();
             part.receipts("totals", recorded.sequence(table, period.start), recorded.sequence(table, period.end), head);
@@ -176,7 +190,8 @@ public final class AnswerWriter {
     }
 
     /**
-     * The time that this ledger must be shown to have reached. With shards, the file has the date of its oldest part.
+     * Returns the time, in microseconds since the Unix epoch, that the part must prove this ledger to have reached.
+     * With shards it is at least the end of the period, because the file is dated by its oldest part.
      */
     private long timeToReach(Recording recording) {
         long start = question.from() == null
@@ -187,10 +202,10 @@ public final class AnswerWriter {
     }
 
     /**
-     * The end of a question that names none. Recent totals serve again, unless they are too old and new ones can be
-     * written.
+     * Returns the block count at which an open-ended query ends. Reuses the end of recent totals, unless that is before
+     * {@code time} and new totals can be written.
      */
-    private long present(long time, boolean admin) throws IOException {
+    private long openEnd(long time, boolean admin) throws IOException {
         if (question.to() != null || !isProvable()) {
             return size();
         }
@@ -203,13 +218,17 @@ public final class AnswerWriter {
                 : recent;
     }
 
-    /** Returns whether the part gets totals. */
+    /**
+     * Records totals at both bounds of a provable period, and returns whether the part can include them. For any other
+     * query, records totals only if that is needed to date the part, and returns false.
+     */
     private boolean recordTotals(Blocks period, long time, boolean admin) throws IOException {
         if (isProvable() && period.end > 1) {
             return db.engine().totals().record(table, period.start, period.end, admin);
         }
         if (period.end == size() && !part.reaches(period.end, time)) {
-            // An idle ledger looks like an old copy. The block of these totals shows that it has reached the time.
+            // An idle ledger is indistinguishable from an old copy. The new block with these totals proves that the
+            // ledger has reached the required time.
             boolean unused = db.engine().totals().record(table, period.end, period.end, admin);
         }
         return false;
@@ -225,19 +244,22 @@ public final class AnswerWriter {
         }
     }
 
-    /** Without a root for these blocks, the part is only signed. */
+    /**
+     * Obtains a confirmed table root for the given block count. If there is none, the part omits its state proofs, and
+     * its completeness is only signed.
+     */
     private void confirmRoot(long blocks) throws IOException {
         proved = proved && part.confirmRoot(blocks) != null;
     }
 
     /**
-     * The question's blocks in a ledger of some size.
+     * Resolves the query's period to a range of blocks in a ledger of {@code size} blocks.
      *
-     * @param present the end of a question that names none
+     * @param openEnd the block count at which the period ends if the query is open-ended
      */
-    private Blocks period(long size, long present) throws IOException {
+    private Blocks period(long size, long openEnd) throws IOException {
         long start = question.from() == null ? 1 : bound(question.from(), size);
-        long end = question.to() != null ? bound(question.to(), size) : start <= present ? present : size;
+        long end = question.to() != null ? bound(question.to(), size) : start <= openEnd ? openEnd : size;
         if (start > end) {
             throw new IllegalArgumentException(
                     "the period ends before it begins: 'from' must be the earlier point in time");
@@ -245,7 +267,7 @@ public final class AnswerWriter {
         return new Blocks(start, end);
     }
 
-    /** The number of this ledger's blocks at a moment. */
+    /** Returns this ledger's block count at a point in time, at least 1. */
     private long bound(String moment, long size) throws IOException {
         ReadPoint point = EvidenceQuestion.point(moment);
         Cut cut = point.cut();
@@ -274,8 +296,8 @@ public final class AnswerWriter {
     }
 
     /**
-     * Selects the records of the answer, and makes their proofs of state. No other record is added for the sake of a
-     * proof: if the totals count writes that the answer lacks, its completeness is only signed.
+     * Selects the records of the result, and creates their state proofs. No other record is disclosed for the sake of a
+     * proof: if the totals count writes that the result lacks, its completeness is only signed.
      */
     private AnswerSelector select(Blocks period) throws IOException {
         AnswerSelector selected = new AnswerSelector(db, request, period.start, period.end, bytesMax);
@@ -290,7 +312,7 @@ public final class AnswerWriter {
         return selected;
     }
 
-    private void records(AnswerSelector selected, @Nullable Checkpoint count, Checkpoint head) throws IOException {
+    private void writeRecords(AnswerSelector selected, @Nullable Checkpoint count, Checkpoint head) throws IOException {
         part.revisions(selected.keysBySequence, head);
         if (question.listsEntries()) {
             part.line(json -> {
@@ -307,10 +329,13 @@ public final class AnswerWriter {
         }
     }
 
-    /** Adds the nearest roots around the writes. */
+    /**
+     * Adds the receipts of the two nearest table roots that enclose the period's writes, if they can prove the result
+     * complete.
+     */
     private void roots(Blocks period, @Nullable Checkpoint count, NavigableSet<Long> writes, Checkpoint head)
             throws IOException {
-        // If a filter hides writes, roots would prove nothing, and show the size of the table.
+        // If a filter hides some writes, the roots would prove nothing, but would still disclose the table's size.
         if (!proved
                 || count == null
                 || Objects.requireNonNull(EntryCount.in(count)).entries() != writes.size()) {
@@ -321,7 +346,8 @@ public final class AnswerWriter {
                 .reduce(RootEntry.EMPTY, (older, newer) -> newer);
         long needed =
                 writes.isEmpty() ? first.blocks : db.blockOf(writes.last()).height() + 1;
-        // After the proofs were switched off and on, a later root can have the same entries. It proves more blocks.
+        // If state proofs were disabled and re-enabled, a later root can have the same entry count. Prefer it, since it
+        // covers more blocks.
         RootEntry second = rootsNear(period.end, head).stream()
                 .filter(root -> root.blocks >= needed)
                 .reduce((older, newer) -> newer.entries == older.entries ? newer : older)
@@ -331,7 +357,10 @@ public final class AnswerWriter {
         }
     }
 
-    /** The last root that was written before a bound, and the next ones. */
+    /**
+     * Returns the last table root that was written before the block at {@code bound}, and the few roots that follow it
+     * within {@code head}.
+     */
     private List<RootEntry> rootsNear(long bound, Checkpoint head) throws IOException {
         byte[] key = table.toString().getBytes(UTF_8);
         long last = Math.max(0, db.snapshotAt(bound - 1).newestSequence(StateRoot.TABLE, key));
@@ -343,13 +372,15 @@ public final class AnswerWriter {
                 StateRoot root = StateRoot.parse(Objects.requireNonNull(entry.value()));
                 roots.add(new RootEntry(entry.sequence(), root.blocks(), root.entries()));
             } catch (MalformedException noRoot) {
-                // This entry switches the proofs on or off.
+                // Not a root: this entry enables or disables state proofs.
             }
         }
         return roots;
     }
 
-    /** Tells somebody whose answer is too large how to narrow the question. */
+    /**
+     * Adds advice on how to narrow the query to a failure for an oversized file. Returns any other failure unchanged.
+     */
     private StoreException withAdvice(StoreException failure, Blocks period) throws IOException {
         if (failure.code() != ErrorCode.TOO_LARGE) {
             return failure;

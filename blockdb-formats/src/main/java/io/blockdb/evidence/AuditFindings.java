@@ -4,9 +4,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What the comparison of an evidence file with its database has found.
+ * The differences and notes from comparing an evidence file with its database, as {@link EvidenceAudit} does.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class AuditFindings {
     private static final int DIFFERENCES_MAX = 100;
@@ -17,17 +17,23 @@ public final class AuditFindings {
 
     AuditFindings() {}
 
-    /** Where the file contradicts the database; empty if it passes. Of very many, these are the first. */
+    /**
+     * Returns a description of each way in which the file contradicts the database, up to the first 100. Empty if the
+     * file passes.
+     */
     public List<String> differences() {
         return List.copyOf(differences);
     }
 
-    /** How many more differences there are. */
+    /** Returns the number of further differences that {@link #differences} omits. */
     public long omitted() {
         return omitted;
     }
 
-    /** What was compared, what could not be, and what else the reader of the file must know. */
+    /**
+     * Returns notes for the reader that are not failures: what was compared, what could not be compared, and other
+     * caveats.
+     */
     public List<String> notes() {
         return List.copyOf(notes);
     }

@@ -20,22 +20,25 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The checked line that says which blocks a part is about. Immutable. */
+/**
+ * The checked bounds line of an evidence file's part. It gives the range of blocks that the part covers, the block
+ * headers that tie this range to the query's points in time, and the shard layout. Immutable.
+ */
 final class Bounds {
-    /** The first block. */
+    /** The height of the period's first block. */
     final long start;
 
-    /** The block after the last one. */
+    /** The height after the period's last block. */
     final long end;
 
-    /** Null without shards. */
+    /** The verified shard layout; null without shards. */
     final @Nullable ShardLayout layout;
 
     private final Evidence.Beginning beginning;
     private final Checkpoint head;
     private final Map<Long, Long> blockTimes = new HashMap<>();
 
-    /** Reads the next line of a part. */
+    /** Reads the part's next line as its bounds, and checks them against the checkpoint and the query. */
     Bounds(EvidencePartChecker part, Evidence.Beginning beginning) throws MalformedException, ProofException {
         this.beginning = beginning;
         this.head = beginning.head();
@@ -52,14 +55,18 @@ final class Bounds {
         require(
                 from == null ? start == 1 : isBound(from, start),
                 "the period begins with block " + start + ", which is not what the question says");
-        // Totals follow their period. So the writer chooses an open end, and the verdict names its date.
+        // In version 4, the writer chooses where an open-ended period ends, because its totals lie in later blocks. The
+        // verdict states the resulting date.
         require(
                 (to == null && beginning.tellsOfBreaks()) || isBound(to, end),
                 "the period ends with block " + (end - 1) + ", which is not what the question says");
         blockTimes.forEach(part.coverage::dated);
     }
 
-    /** The blocks on both sides of both bounds. */
+    /**
+     * Returns the heights of the block headers that a part must include: the blocks on both sides of each bound, as far
+     * as the checkpoint covers them.
+     */
     static List<Long> headerHeights(long start, long end, Checkpoint head) {
         return Stream.of(start - 1, start, end - 1, end)
                 .distinct()

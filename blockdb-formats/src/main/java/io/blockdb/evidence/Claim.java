@@ -2,27 +2,30 @@ package io.blockdb.evidence;
 
 import java.util.Locale;
 
-/** What an auditor wants to know of an evidence file. */
+/** The four claims about an evidence file that a {@link Verdict} rates as proved, signed or open. */
 public enum Claim {
-    /** The ledger has these entries, with these values. */
+    /** The ledger contains the file's entries, with the values shown. */
     GENUINE("Genuine", Word.PROVED),
-    /** The ledger has no other writes that belong to the answer. */
+    /** The ledger has no other writes that belong to the result. */
     COMPLETE("Complete", Word.PROVED),
-    /** All changes have reached the ledger. No hash can show that. */
+    /**
+     * All changes at the source have reached the ledger, without a recording gap. No hash can prove that, so it is at
+     * best signed.
+     */
     RECORDED("Recorded", Word.SIGNED),
-    /** This is the ledger that others have seen. */
+    /** The file comes from the same history that the reader or a witness has seen, and not from a fork. */
     NOT_REWRITTEN("Not rewritten", Word.PROVED);
 
     private final String title;
     private final Word best;
 
-    /** What a claim rests on, the weakest first. */
+    /** The strength of the evidence for a claim, weakest first. Verdicts print it as one word. */
     public enum Word {
-        /** Nothing. */
+        /** The claim is not established. */
         OPEN,
-        /** The signed word of the server, or of several members. */
+        /** The claim is asserted under the signature of the server, or of several members. */
         SIGNED,
-        /** Hashes, and entries that every {@code verify} computes again. */
+        /** The claim follows from hashes, and from ledger entries that every {@code verify} recomputes. */
         PROVED;
 
         @Override
@@ -36,12 +39,12 @@ public enum Claim {
         this.best = best;
     }
 
-    /** Its name for people. */
+    /** Returns the claim's display name. */
     public String title() {
         return title;
     }
 
-    /** The strongest word that evidence can give it. */
+    /** Returns the strongest rating that any evidence can give this claim. */
     public Word best() {
         return best;
     }

@@ -8,14 +8,16 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A <i>correction</i> is a write to a key that has an earlier entry. Every change and every delete is one. Two totals
- * tell how many a period has. So a part that shows this many has all of them, and need not show the new records.
+ * Checks query results that consist of corrections. A <i>correction</i> is a write to a key that has an earlier entry,
+ * as every update and delete is. The totals at both ends of a period give its number of corrections. A part that shows
+ * that many therefore has all of them, and need not disclose the newly added records.
  */
 final class Corrections {
     private Corrections() {}
 
     /**
-     * Whether a question selects only corrections, and only by their kind. A file may have filters that cannot be read.
+     * Returns whether a query's only filter is on the kind of change, and excludes additions. It compares the filter's
+     * text without parsing it, because a file may have filters that this release cannot parse.
      */
     static boolean areAskedBy(EvidenceQuestion question) {
         return question.kind() != EvidenceQuestion.Kind.FIND
@@ -25,10 +27,10 @@ final class Corrections {
     }
 
     /**
-     * The number of corrections that a part shows.
+     * Counts the corrections that a part shows within its period.
      *
-     * @param revisions different entries from before the period's end, in the order of the ledger
-     * @param start the first block of the period
+     * @param revisions distinct entries from before the period's end, in ledger order
+     * @param start the height of the period's first block
      */
     static long count(List<Evidence.Revision> revisions, long start) {
         return Answer.byKey(revisions).values().stream()
@@ -38,8 +40,8 @@ final class Corrections {
     }
 
     /**
-     * Whether the writes that a log lists are exactly the part's writes of the kinds that the question
-     * {@link #areAskedBy asks for}.
+     * Returns whether the writes that a log lists are exactly the part's writes in the period whose kind the query
+     * selects.
      */
     static boolean listsExactly(
             EvidenceQuestion question, List<Evidence.Revision> revisions, long start, Set<Long> listed) {
@@ -57,7 +59,10 @@ final class Corrections {
         return true;
     }
 
-    /** What a write has done to its record, whose entry before it was {@code last}. */
+    /**
+     * Classifies a write as an addition, a change or a deletion, given the record's previous entry {@code last}, which
+     * is null if there is none.
+     */
     static RecordChange.Kind kindOf(@Nullable ProvedEntry last, ProvedEntry write) {
         if (write.deletion()) {
             return RecordChange.Kind.DELETED;

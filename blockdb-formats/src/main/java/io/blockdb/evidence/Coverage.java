@@ -5,23 +5,28 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * How far the evidence of one part goes.
+ * What one part of an evidence file proves to be complete, and up to which block and time.
  *
- * @param proves what its hashes show to be complete
- * @param end the block after the last proved one; without a proof, after the period
- * @param reach the time up to which the ledger has no block from {@code end} on; 0 if the part shows no time
- * @param needed the last block on which the part relies
+ * @param proves which writes the hashes prove to be complete
+ * @param end the height after the last block for which completeness is proved; without such a proof, the end of the
+ *     period
+ * @param reach the time up to which the ledger is shown to have no block at or after {@code end}, in microseconds since
+ *     the Unix epoch; 0 if the part shows no timestamp
+ * @param needed the height of the last block on which the part relies, which a reader's own checkpoint must cover
  */
 public record Coverage(Proves proves, long end, long reach, long needed) {
-    /** What is proved to be complete. */
+    /** Which of a period's writes are proved to be complete. */
     public enum Proves {
         NOTHING,
-        /** The writes to keys that had an entry before. */
+        /** Only the writes to keys that already had an entry. */
         CORRECTIONS,
         WRITES
     }
 
-    /** Collects the blocks that a checker has found in the checkpoint. One thread. */
+    /**
+     * Collects the heights and timestamps of the blocks that a checker has verified against the part's checkpoint. Not
+     * thread-safe.
+     */
     static final class Builder {
         private final NavigableMap<Long, Long> times = new TreeMap<>();
         private long needed;
@@ -34,7 +39,10 @@ public record Coverage(Proves proves, long end, long reach, long needed) {
             needed = Math.max(needed, height);
         }
 
-        /** Block times never go back, so the block at the end shows that nothing else was written before its time. */
+        /**
+         * Builds the coverage for the blocks before {@code end}. Block timestamps never decrease, so if the timestamp
+         * of block {@code end} is known, the reach extends to one microsecond before it.
+         */
         Coverage build(Proves proves, long end) {
             Map.Entry<Long, Long> last = times.lowerEntry(end);
             long reach = last == null ? 0 : last.getValue();

@@ -21,30 +21,31 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the data of an evidence file proves.
+ * The checked contents of an evidence file, as {@link EvidenceChecker} returns them.
  *
- * @param selection the records that it is about
- * @param parts one for each ledger, in the order of the shards
- * @param unlinked whether it needs a retired key, and no consistency proof leads to the end of that key
+ * @param selection the records that the file covers
+ * @param parts one part for each ledger, in shard order
+ * @param unlinked whether a checkpoint needs the signature of a retired key, and no consistency proof links it to the
+ *     tree at which that key was retired
  */
 public record Evidence(EvidenceSelection selection, List<Part> parts, boolean unlinked) {
     private static final int FINGERPRINT_BYTES = 16;
 
     /**
-     * What one ledger contributes.
+     * The section of an evidence file that one ledger contributes.
      *
-     * @param beginning its first line
-     * @param revisions in the order of the ledger
+     * @param beginning the part's first line
+     * @param revisions the verified entries, in ledger order
      * @param names the names of authors by their ids. Only the seal vouches for them
-     * @param end the block after the last one that it is about
-     * @param layout null without shards, and before version 3
-     * @param coverage how far its proofs go
-     * @param recording null before version 4. Only the seal vouches for it
-     * @param shownKeys the keys in its proofs of state
-     * @param anchors checkpoints that the ledger continues
-     * @param sealedBy the key that has signed all of the part
-     * @param keyEnd where the key list ends that key; null if it is current
-     * @param period null unless the file answers a question
+     * @param end the height after the last block that the part covers
+     * @param layout the shard layout; null without shards, and before format version 3
+     * @param coverage what the part proves to be complete
+     * @param recording the source and the recording gaps; null before format version 4. Only the seal vouches for them
+     * @param shownKeys the keys and key prefixes that the part's state proofs disclose
+     * @param anchors anchored checkpoints that the part's checkpoint is proved to extend
+     * @param sealedBy the key that signed the seal over the whole part
+     * @param keyEnd where the key list ends that key's validity; null if the key is current
+     * @param period the queried period; null unless the file answers a query
      */
     public record Part(
             Beginning beginning,
@@ -61,18 +62,19 @@ public record Evidence(EvidenceSelection selection, List<Part> parts, boolean un
             Answer.@Nullable Period period) {}
 
     /**
-     * The first line of a part.
+     * The header line with which a part of an evidence file begins.
      *
-     * @param selection the records that it is about
-     * @param shard the number of its ledger
-     * @param shards how many ledgers there are
-     * @param values whether it shows values
-     * @param made when the file was begun, by its maker's clock
-     * @param page the hash of the page that its maker has put around it
-     * @param keys the keys of the ledger, as the part names them
-     * @param head the checkpoint of its receipts
-     * @param version that of its format
-     * @param question what it answers; null for whole histories. With a question, the selection is the whole table
+     * @param selection the records that the file covers
+     * @param shard the shard number of the part's ledger
+     * @param shards the number of shards in the database; 1 without shards
+     * @param values whether the file shows values, rather than withholding them
+     * @param made when the creation of the file began, in microseconds since the Unix epoch by the server's clock
+     * @param page the hash of the HTML page that was put around the data
+     * @param keys the ledger's public keys as the part itself states them, which are not trusted
+     * @param head the checkpoint of the part's receipts
+     * @param version the format version
+     * @param question the query that the file answers; null for whole histories. With a query, the selection is the
+     *     whole table
      */
     public record Beginning(
             EvidenceSelection selection,
@@ -85,13 +87,14 @@ public record Evidence(EvidenceSelection selection, List<Part> parts, boolean un
             Checkpoint head,
             int version,
             @Nullable EvidenceQuestion question) {
-        /** Whether the part has version 4. */
+        /** Returns whether the part has format version 4, which reports recording gaps. */
         boolean tellsOfBreaks() {
             return version >= EvidenceWriter.VERSION;
         }
 
         /**
-         * Whether the checker chooses the rows by their kinds. Such a part of release 0.5.0 may have other records too.
+         * Returns whether the checker itself applies the query's filter on the kind of change. Such a part from release
+         * 0.5.0 may also contain records outside the result.
          */
         boolean appliesKind() {
             return tellsOfBreaks() && question != null && question.filtersOnlyByKind();
@@ -99,54 +102,58 @@ public record Evidence(EvidenceSelection selection, List<Part> parts, boolean un
     }
 
     /**
-     * One write of a record.
+     * One verified write of a record, with the erasure of its value if there is one.
      *
      * @param entry the write
-     * @param erasure the entry that has erased its value; null if there is none, or the file does not show it
+     * @param erasure the entry in {@code _erasures} that erased the value; null if there is none, or the file does not
+     *     show it
      */
     public record Revision(ProvedEntry entry, @Nullable ProvedEntry erasure) {
-        /** Whether the value is missing, and no receipt shows an erasure. */
+        /** Returns whether this is a put whose value is missing without a receipt of its erasure. */
         public boolean isWithheld() {
             return !entry.deletion() && entry.value() == null && erasure == null;
         }
     }
 
     /**
-     * A checkpoint that was given to others.
+     * A checkpoint that was sent to external anchors, such as a bucket or a witness.
      *
-     * @param checkpoint with its cosignatures and its time stamp, which are not checked yet
-     * @param accepted when each anchor has accepted it, by name. Only the seal vouches for that
+     * @param checkpoint the checkpoint with its cosignatures and time stamp, which are not verified yet
+     * @param accepted when each anchor accepted the checkpoint, by anchor name. Only the seal vouches for these times
      */
     public record Anchor(Checkpoint checkpoint, Map<String, Long> accepted) {}
 
     /**
-     * A record outside the answer whose entries are in the file, with their times and authors.
+     * A record outside the query result whose entries, with their times and authors, the file nevertheless discloses.
      *
-     * @param key its key
-     * @param values how many of these entries have their values
+     * @param key the record's key
+     * @param values how many of the disclosed entries include their value
      */
     public record RevealedRecord(byte[] key, long values) {}
 
-    /** What the file says to its question; null if it has whole histories instead. */
+    /** Returns the file's query result, or null if the file has whole histories instead. */
     public @Nullable Answer answer() {
         EvidenceQuestion question = parts.get(0).beginning().question();
         return question == null ? null : new Answer(question, parts);
     }
 
-    /** How the changes have reached the ledger; null before version 4. */
+    /** Returns the source of the table's changes and its recording gaps, or null before format version 4. */
     public @Nullable Recording recording() {
         return parts.get(0).recording();
     }
 
     /**
-     * Whether each part has a proof that nothing is missing. The {@link Verdict} says what that is worth, and until
-     * when.
+     * Returns whether every part has a proof of completeness. The {@link Verdict} says how strong the resulting claim
+     * is, and up to which date it holds.
      */
     public boolean complete() {
         return parts.stream().allMatch(part -> part.coverage().proves() != Coverage.Proves.NOTHING);
     }
 
-    /** The keys that it shows of other records: in its proofs of completeness, and in its {@link #revealedRecords}. */
+    /**
+     * Returns the keys and key prefixes of other records that the file discloses, in its state proofs or as
+     * {@link #revealedRecords}.
+     */
     public List<RevealedKey> revealedKeys() {
         List<RevealedKey> shown = Stream.concat(
                         parts.stream().flatMap(part -> part.shownKeys().stream()),
@@ -156,13 +163,13 @@ public record Evidence(EvidenceSelection selection, List<Part> parts, boolean un
     }
 
     /**
-     * The records that have entries in the file, but no row in its answer. Release 0.5.0 has added such records to its
-     * proofs.
+     * Returns the records that have entries in the file, but no row in its query result. Release 0.5.0 adds such
+     * records to its proofs of completeness.
      */
     public List<RevealedRecord> revealedRecords() {
-        NavigableSet<byte[]> asked = keysOfAnswer();
+        NavigableSet<byte[]> resultKeys = keysOfAnswer();
         return Answer.byKey(revisions()).entrySet().stream()
-                .filter(history -> !asked.contains(history.getKey()))
+                .filter(history -> !resultKeys.contains(history.getKey()))
                 .map(history -> new RevealedRecord(
                         history.getKey(),
                         history.getValue().stream()
@@ -171,18 +178,21 @@ public record Evidence(EvidenceSelection selection, List<Part> parts, boolean un
                 .toList();
     }
 
-    /** All {@link #revisions} of the records in the answer, including those that are no row themselves. */
+    /**
+     * Returns all {@link #revisions} of the records in the result, including revisions that are not rows themselves,
+     * such as a value from before the period.
+     */
     public List<Revision> revisionsOfAnswer() {
-        NavigableSet<byte[]> asked = keysOfAnswer();
+        NavigableSet<byte[]> resultKeys = keysOfAnswer();
         return revisions().stream()
-                .filter(each -> asked.contains(each.entry().key()))
+                .filter(each -> resultKeys.contains(each.entry().key()))
                 .toList();
     }
 
     private NavigableSet<byte[]> keysOfAnswer() {
         Answer answer = answer();
         if (answer == null) {
-            // Whole histories are not valid with an entry outside their selection.
+            // A valid file of whole histories has no entry outside its selection, so every key belongs to the result.
             return Answer.byKey(revisions()).navigableKeySet();
         }
         NavigableSet<byte[]> keys = new TreeSet<>(Arrays::compareUnsigned);
@@ -194,7 +204,7 @@ public record Evidence(EvidenceSelection selection, List<Part> parts, boolean un
         return keys;
     }
 
-    /** The revisions of all parts by key, and for each key the oldest first. */
+    /** Returns the revisions of all parts, sorted by key, and oldest first for each key. */
     public List<Revision> revisions() {
         return parts.stream()
                 .flatMap(part -> part.revisions().stream())
@@ -202,7 +212,10 @@ public record Evidence(EvidenceSelection selection, List<Part> parts, boolean un
                 .toList();
     }
 
-    /** The first 16 bytes of the SHA-256 of a verifier key's text, in groups of four hex digits. */
+    /**
+     * Returns a key's fingerprint for comparison by eye: the first 16 bytes of the SHA-256 of its published form, in
+     * groups of four hex digits.
+     */
     public static String fingerprint(VerifierKey key) {
         byte[] hash = EvidenceLineBuffer.sha256().digest(key.toString().getBytes(UTF_8));
         return HexFormat.of().formatHex(hash, 0, FINGERPRINT_BYTES).replaceAll("....(?=.)", "$0 ");

@@ -30,11 +30,12 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts the question of an evidence file to a database again, and compares the answers. It finds the bounds itself, and
- * believes no count, no selection, no name and no list of breaks. The caller has verified the ledgers, and that they
- * continue the file's checkpoints. So each entry that the file does show is true.
+ * Implements {@code verify --evidence}: reruns the query of an evidence file on a database, and compares the results.
+ * It resolves the period's bounds itself, and trusts none of the file's signed statements: the count, the selection,
+ * the names and the recording gaps. The caller must have verified the ledgers, and that they extend the file's
+ * checkpoints, so every entry that the file does show is known to be genuine.
  *
- * <p>Threading: one thread; used once.
+ * <p>Threading: not thread-safe. An instance is used once.
  */
 public final class EvidenceAudit {
     private static final Duration CLOCK_DIFFERENCE_MAX = Duration.ofHours(1);
@@ -45,13 +46,14 @@ public final class EvidenceAudit {
     private final long made;
     private final AuditFindings findings = new AuditFindings();
 
-    /** Tells the breaks of a period in all shards. */
+    /** Looks up a table's source and recording gaps in a period, across all shards. */
     @FunctionalInterface
     public interface Recordings {
         /**
-         * Null if the database is too old to tell.
+         * Returns the source and recording gaps, or null if the server's release cannot report them.
          *
-         * @param to has a cut and a time
+         * @param from the start of the period; null for the beginning of the ledger
+         * @param to the end of the period, with both a cross-shard snapshot and a time
          */
         @Nullable
         Recording of(TableName table, @Nullable ReadPoint from, ReadPoint to) throws IOException;
@@ -65,10 +67,10 @@ public final class EvidenceAudit {
     }
 
     /**
-     * Compares a checked file with its database.
+     * Compares a checked evidence file with its database, and returns the differences.
      *
-     * @param ledgers each shard by itself, in their order
-     * @throws IllegalArgumentException if this release cannot answer the file's question
+     * @param ledgers one store for each shard, in shard order
+     * @throws IllegalArgumentException if this release cannot run the file's query
      */
     public static AuditFindings of(Evidence evidence, List<? extends Store> ledgers, Recordings recordings)
             throws IOException {
@@ -84,8 +86,8 @@ public final class EvidenceAudit {
     }
 
     /**
-     * A file of version 1 or 2 has no layout. So a shard that lacks a record could answer in place of the one that has
-     * it.
+     * Checks that each part comes from the ledger of its shard, and otherwise records a difference and returns false. A
+     * file of version 1 or 2 has no shard layout, so a shard that lacks a record could pose as the one that has it.
      */
     private boolean partsAreOfTheirShards() throws IOException {
         Entry entry = Task.await(ledgers.get(0).read(ReadPoint.NOW))
@@ -115,7 +117,7 @@ public final class EvidenceAudit {
         if (question != null) {
             question.requireAnswerable();
         }
-        // The date decides what has expired. A late one would hide records from a search.
+        // Expiry is evaluated at the file's creation time, so a future time would hide live records from a search.
         if (made > ledgers.get(0).expiryAfter(CLOCK_DIFFERENCE_MAX)) {
             findings.differs(
                     "the date of the file lies in the future: " + TimeText.of(made) + ". Check this machine's clock");
@@ -128,7 +130,7 @@ public final class EvidenceAudit {
         long fromTime = from == null ? 0 : time(from, Answer.Period::startTime);
         long toTime = to.isPresent() ? made : time(to, Answer.Period::endTime);
         List<Long> blocksBefore = new ArrayList<>();
-        // The history of one key has a part for only one shard.
+        // Start with every shard's height at the end time, because a file about one key has a part for only one shard.
         List<Long> lastBlocks = new ArrayList<>();
         for (Store ledger : ledgers) {
             lastBlocks.add(PartAudit.blocksAt(ledger, toTime) - 1);
@@ -171,18 +173,22 @@ public final class EvidenceAudit {
                         .orElseThrow());
     }
 
-    /** A search in the past leaves out what had expired when the file was made, unless it asks for that. */
-    private long expiryTime(EvidenceQuestion asked, long toTime) {
-        return asked.kind() == EvidenceQuestion.Kind.FIND
-                        && asked.text("since_expired").isEmpty()
+    /**
+     * Returns the time at which expiry is evaluated for the end of the query. A historical search omits the records
+     * that had expired when the file was made, unless it has the filter {@code since_expired}.
+     */
+    private long expiryTime(EvidenceQuestion query, long toTime) {
+        return query.kind() == EvidenceQuestion.Kind.FIND
+                        && query.text("since_expired").isEmpty()
                 ? Math.max(made, toTime)
                 : toTime;
     }
 
     /**
-     * Only the name of a principal of single sign-on can change, or be erased.
+     * Compares the author names in a part with those in the database. A mismatch is only a note for a single sign-on
+     * principal, whose name can change or be erased.
      *
-     * @return false if the question asks for an author by a name that cannot be compared
+     * @return false if the query filters on an author name that can no longer be confirmed
      */
     private boolean compareNames(Map<String, String> shown, Map<String, String> present) throws IOException {
         StoreSnapshot first = Task.await(ledgers.get(0).read(ReadPoint.NOW));
@@ -195,10 +201,10 @@ public final class EvidenceAudit {
                 continue;
             }
             if ((PrincipalReader.SIGN_ON_PREFIX + id).equals(recorded)) {
-                boolean asked = question != null && (question.text("author") + "/").startsWith(name + "/");
-                authorIsKnown &= !asked;
+                boolean isFilteredAuthor = question != null && (question.text("author") + "/").startsWith(name + "/");
+                authorIsKnown &= !isFilteredAuthor;
                 findings.note("not compared: whether principal " + id + " was called '" + name + "'"
-                        + (asked ? ", and so which rows the filter selects" : "")
+                        + (isFilteredAuthor ? ", and so which rows the filter selects" : "")
                         + ". A name of single sign-on can change, or be erased");
             } else {
                 findings.differs("the name of author " + each.getKey() + " differs: expected "
@@ -219,18 +225,18 @@ public final class EvidenceAudit {
                         .name();
     }
 
-    private void compareRecording(@Nullable Recording truth, long from, long until) {
-        if (truth == null) {
+    private void compareRecording(@Nullable Recording actual, long from, long until) {
+        if (actual == null) {
             findings.note(
                     "not compared: the breaks of the period, because the server is too old to tell them. Verify a copy of its directory");
             return;
         }
         Recording shown = evidence.recording();
-        // The file of a followed table claims nothing about the time after its source time.
+        // The file of a captured table claims nothing beyond its watermark, unless it lists recording gaps.
         long claimed = shown == null || shown.reached() == 0 || !shown.breaks().isEmpty()
                 ? until
                 : Math.min(until, shown.reached());
-        for (Recording.Span span : truth.breaks()) {
+        for (Recording.Span span : actual.breaks()) {
             long end = span.until() == 0 ? claimed : Math.min(claimed, span.until());
             if (shown == null || covers(shown, span, Math.max(from, span.from()), end)) {
                 findings.note("the period has a break. " + span.sentence());
@@ -239,22 +245,23 @@ public final class EvidenceAudit {
                         + " That is no forgery if the break was found after the file was made. Ask for a new file");
             }
         }
-        if (shown == null && truth.breaks().isEmpty()) {
+        if (shown == null && actual.breaks().isEmpty()) {
             findings.note(
-                    "the period has no break until " + TimeText.of(truth.reached() == 0 ? until : truth.reached()));
+                    "the period has no break until " + TimeText.of(actual.reached() == 0 ? until : actual.reached()));
         }
         if (shown != null && shown.breaks().isEmpty()) {
-            compareSource(truth, shown, from, claimed);
+            compareSource(actual, shown, from, claimed);
         }
     }
 
-    private void compareSource(Recording truth, Recording shown, long from, long claimed) {
-        boolean endsEarlier = truth.reached() != 0 && truth.reached() < claimed;
-        boolean beginsLater = from == 0 && shown.loaded() < truth.loaded();
-        boolean sameSource = shown.source() == truth.source();
-        String both = "expected " + describe(truth) + "; found " + describe(shown);
+    private void compareSource(Recording actual, Recording shown, long from, long claimed) {
+        boolean endsEarlier = actual.reached() != 0 && actual.reached() < claimed;
+        boolean beginsLater = from == 0 && shown.loaded() < actual.loaded();
+        boolean sameSource = shown.source() == actual.source();
+        String both = "expected " + describe(actual) + "; found " + describe(shown);
         if (endsEarlier && sameSource && !beginsLater && ledgers.size() > 1) {
-            // The blocks of the file may lie within the transaction that has recorded the progress.
+            // With shards, the file's heights may split the transaction that advanced the watermark, so this is no
+            // proof of forgery.
             findings.note(
                     "not compared: the last minutes of the source, because the shards show different moments: " + both);
         } else if (endsEarlier || beginsLater || (!sameSource && shown.source() != Recording.Source.DIRECT)) {
@@ -263,8 +270,9 @@ public final class EvidenceAudit {
     }
 
     /**
-     * Whether the file's breaks cover a time span. Its cause may have become clearer since, as when a lag ends in a
-     * gap.
+     * Returns whether the file's recording gaps cover the interval from {@code from} to {@code until}. Their kind may
+     * differ from the database's, as when a lag later turns out to be a gap in the source's log. A gap in
+     * authentication, however, covers no other kind.
      */
     private static boolean covers(Recording shown, Recording.Span span, long from, long until) {
         long reached = from;

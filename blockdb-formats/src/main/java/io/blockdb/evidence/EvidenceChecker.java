@@ -15,15 +15,16 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Checks the data of an evidence file with only the verifier keys, as docs/internals/proof-files.md specifies. No I/O,
- * no clock.
+ * Checks the data of an evidence file offline, as docs/internals/proof-files.md specifies, and rejects a file that is
+ * forged or inconsistent. It needs only the public keys, and uses no I/O and no clock. {@link Verdict} rates what a
+ * valid file proves.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class EvidenceChecker {
     private EvidenceChecker() {}
 
-    /** Remembers whether a proof to the end of a key is missing. */
+    /** Wraps a policy for retired keys, and records whether any consistency proof to a key's retirement was missing. */
     private static final class KeyLinks implements RetiredKeyPolicy {
         private final RetiredKeyPolicy proofs;
         private boolean missing;
@@ -41,37 +42,43 @@ public final class EvidenceChecker {
 
         @Override
         public void unproved(Checkpoint checkpoint, String reason) {
-            // The file stays valid. No proved claim rests on an extension line, and the signed ones name the key.
+            // Accept the checkpoint. The verdict reports a missing consistency proof, no proved claim depends on an
+            // extension line, and the signed claims name the retired key.
         }
     }
 
     /**
-     * Checks the data with trusted keys.
+     * Checks the data against trusted signers, and returns its verified contents.
      *
-     * @param threshold how many signers must have signed the checkpoints. A seal has one signature
+     * @param threshold how many signers must have signed the checkpoints. A seal always has one signature
      * @throws MalformedException if the data is in a newer format
-     * @throws ProofException if it is not valid
+     * @throws ProofException if the data is not valid
      */
     public static Evidence check(String data, List<Signer> signers, int threshold)
             throws MalformedException, ProofException {
         return check(data, new Keyring(signers, threshold));
     }
 
-    /** Like {@link #check(String, List, int)}, also for the keys of a key list. */
+    /**
+     * Checks the data against a keyring, which may come from a key list. No consistency proofs for retired keys are
+     * available, so a file that needs such a key is {@link Evidence#unlinked}.
+     */
     public static Evidence check(String data, Keyring keyring) throws MalformedException, ProofException {
         return check(data, keyring, (checkpoint, end) -> false);
     }
 
     /**
-     * Like {@link #check(String, Keyring)}, with the consistency proofs that lead to the ends of retired keys.
+     * Checks the data against a keyring, with consistency proofs for checkpoints that retired keys have signed.
      *
-     * @param proofs is asked only for those. What stays unproved is in the result
+     * @param proofs supplies those proofs; only its {@code leadsTo} method is called. A missing proof makes the result
+     *     {@link Evidence#unlinked}
      */
     public static Evidence check(String data, Keyring keys, RetiredKeyPolicy proofs)
             throws MalformedException, ProofException {
         KeyLinks links = new KeyLinks(proofs);
         Keyring keyring = keys.forThePast(links);
-        // Otherwise whoever has the key could seal markup that leaves the data block.
+        // Allow only printable ASCII without '<'. Otherwise the key's holder could seal markup that escapes from the
+        // HTML data block.
         require(
                 data.chars().allMatch(c -> c == '\n' || (c >= ' ' && c <= '~' && c != '<')),
                 "the data has a character that it must not have");
@@ -110,7 +117,8 @@ public final class EvidenceChecker {
         require(ledgers == needed, "the parts of the file do not belong together");
         Evidence evidence = new Evidence(first.selection(), parts, links.missing);
         if (first.question() != null) {
-            // Otherwise one shard could pass for the whole database, by leaving out its layout.
+            // The file must cover every ledger of the keyring. Otherwise one shard could pose as the whole database by
+            // omitting its layout.
             require(
                     keyring.ledgers().size() == needed,
                     "the keys are those of " + keyring.ledgers().size() + " ledgers, but the file has " + needed
@@ -119,7 +127,7 @@ public final class EvidenceChecker {
         return evidence;
     }
 
-    /** Checks the data with the keys that it names itself. That finds damage, but no forgery. */
+    /** Checks the data against the keys that the file itself lists. This detects corruption, but not forgery. */
     public static Evidence checkWithOwnKeys(String data) throws MalformedException, ProofException {
         List<Signer> signers = new ArrayList<>();
         try {
@@ -133,7 +141,10 @@ public final class EvidenceChecker {
         }
     }
 
-    /** A line that cannot be parsed was changed after it was sealed. */
+    /**
+     * Rethrows a parse error caused by a newer format. Converts any other into a {@link ProofException}, because a line
+     * that cannot be parsed was changed after it was sealed.
+     */
     private static ProofException tooNewOrInvalid(MalformedException problem) throws MalformedException {
         if (problem.isTooNew()) {
             throw problem;

@@ -16,9 +16,10 @@ import java.util.HexFormat;
 import java.util.List;
 
 /**
- * Collects the lines of a part. They are ASCII without {@code <}, so no stored text can end the page's data block.
+ * Buffers and hashes the JSON lines of one part of an evidence file, up to a size limit. It escapes {@code <} and all
+ * non-ASCII characters, so that no stored text can close the HTML page's data block.
  *
- * <p>Threading: one thread.
+ * <p>Threading: not thread-safe.
  */
 final class EvidenceLineBuffer {
     private static final JsonFactory JSON = new JsonFactory();
@@ -28,7 +29,7 @@ final class EvidenceLineBuffer {
     private final int bytesMax;
     private int length;
 
-    /** Writes the fields of an object. */
+    /** Writes the fields of one JSON object, without its braces. */
     interface Fields {
         void write(JsonGenerator json) throws IOException;
     }
@@ -63,7 +64,7 @@ final class EvidenceLineBuffer {
         return text.toString();
     }
 
-    /** Adds a JSON object that has no white space outside of its strings. */
+    /** Appends a JSON object as one line. The object must have no white space outside its strings. */
     void add(String json) {
         StringBuilder escaped = new StringBuilder(json.length() + 1);
         for (int i = 0; i < json.length(); i++) {
@@ -83,7 +84,9 @@ final class EvidenceLineBuffer {
         digest.update(line);
     }
 
-    /** The SHA-256 of the lines so far. Call it once. */
+    /**
+     * Returns the SHA-256 of the lines so far, which the seal signs. Call it only once, because it resets the digest.
+     */
     Hash hash() {
         return Hash.of(digest.digest());
     }

@@ -12,19 +12,22 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The HTML around the data of an evidence file. It is the same for all files of a release, so its hash tells whether
- * somebody has changed it.
+ * The HTML page that surrounds the data of an evidence file, with an embedded checker. The page is identical in all
+ * files of a release, so its hash reveals whether it was modified.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class EvidencePage {
-    /** The most bytes of a file: its data, its page, and what a mail program may add. */
+    /** The maximum size of an evidence file in bytes: its data, its page, and whatever a mail program may add. */
     public static final int FILE_BYTES_MAX = EvidenceWriter.BYTES_MAX + (2 << 20);
 
     private static final String OPENING = "<script id=\"evidence\" type=\"application/x-ndjson\">\n";
     private static final String CLOSING = "</script>";
 
-    /** The pages of earlier releases, the oldest first. A file names the hash of its page in its first line of data. */
+    /**
+     * The SHA-256 hashes of the pages of earlier releases, oldest first. Each part of a file states the hash of its
+     * page in its first line.
+     */
     private static final List<String> RELEASED = List.of(
             "053e5d655c4a74de5c27ed9a95d125453ba64dbddc91a2eb35db10d2d0ec097b", // 0.1.0
             "30f7dc913a460692ab94d9f10c6f8f020ddd392a9adb3b8b51b19f9ef8dbcb3e", // 0.2.0
@@ -38,10 +41,10 @@ public final class EvidencePage {
     private final Hash hash;
 
     /**
-     * A file, taken apart. Nothing of it is checked.
+     * An evidence file split into its data and the hash of its page. Neither is verified yet.
      *
-     * @param data its data block
-     * @param page the hash of all the rest
+     * @param data the JSON lines of the data block
+     * @param page the hash of the file without that data
      */
     public record ParsedPage(String data, Hash page) {}
 
@@ -61,12 +64,12 @@ public final class EvidencePage {
         this.hash = Hash.of(EvidenceLineBuffer.sha256().digest(page.getBytes(UTF_8)));
     }
 
-    /** The page that this release writes. */
+    /** Returns the page that this release writes. */
     public static EvidencePage current() {
         return InstanceHolder.PAGE;
     }
 
-    /** The hashes of the pages that this release and the earlier ones write. */
+    /** Returns the hashes of the pages of this release and all earlier ones. */
     public static List<Hash> known() {
         return Stream.concat(
                         RELEASED.stream().map(hex -> Hash.of(HexFormat.of().parseHex(hex))),
@@ -75,17 +78,20 @@ public final class EvidencePage {
                 .toList();
     }
 
-    /** Whether a release has written this page. Any other page may show anything in a browser. */
+    /**
+     * Returns whether a page hash belongs to this or an earlier release. Any other page could show anything in a
+     * browser, regardless of the data.
+     */
     public static boolean isKnown(Hash page) {
         return known().contains(page);
     }
 
-    /** The SHA-256 of the page with an empty data block. */
+    /** Returns the SHA-256 of the page with an empty data block. */
     public Hash hash() {
         return hash;
     }
 
-    /** The file with these parts. */
+    /** Returns the complete HTML file, with the given parts as its data block. */
     public byte[] around(List<byte[]> parts) {
         ByteBuffer file = ByteBuffer.allocate(
                 before.length + parts.stream().mapToInt(part -> part.length).sum() + after.length);
@@ -95,10 +101,11 @@ public final class EvidencePage {
     }
 
     /**
-     * Takes a file apart without parsing HTML. Like a browser, it ignores a byte-order mark and the kind of line ends.
+     * Splits an evidence file into its data and its page hash, without parsing HTML. Like a browser, it ignores a
+     * byte-order mark and treats CRLF as LF.
      *
-     * @throws MalformedException if it is no evidence file, or breaks off
-     * @throws ProofException if it has two data blocks
+     * @throws MalformedException if the file is not an evidence file, or is truncated before the end of its data
+     * @throws ProofException if the file has two data blocks
      */
     public static ParsedPage open(byte[] file) throws MalformedException, ProofException {
         String text = new String(file, ISO_8859_1).replace("\r\n", "\n");

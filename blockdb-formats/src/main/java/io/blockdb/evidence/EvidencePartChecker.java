@@ -43,9 +43,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the next part of an evidence file.
+ * Reads and checks one part of an evidence file, which is the lines from one ledger's header up to its seal. It hashes
+ * each line that it consumes, and finally compares that hash with the seal.
  *
- * <p>Threading: one thread.
+ * <p>Threading: not thread-safe. An instance checks one part.
  */
 final class EvidencePartChecker {
     final Coverage.Builder coverage = new Coverage.Builder();
@@ -58,7 +59,7 @@ final class EvidencePartChecker {
     private final EvidenceSelection selection;
     private final Set<byte[]> shownInStates = new TreeSet<>(Arrays::compareUnsigned);
 
-    /** The line that is not taken yet; empty at the end. */
+    /** The lookahead: the next line, which {@link #take} has not consumed yet. Empty at the end of the data. */
     private String line;
 
     EvidencePartChecker(Iterator<String> lines, Keyring keyring) throws MalformedException {
@@ -84,6 +85,7 @@ final class EvidencePartChecker {
         return line.startsWith("{\"" + kind + "\":");
     }
 
+    /** Consumes and returns the next line, and adds it to the hash that the seal must match. */
     String take() {
         String taken = line;
         digest.update(taken.getBytes(UTF_8));
@@ -101,11 +103,11 @@ final class EvidencePartChecker {
         json.field('{', "evidence").version("evidence version", version);
         String table = json.field(',', "table").string();
         String kind = json.field(',', "kind").string();
-        boolean asks = version == EvidenceWriter.VERSION
+        boolean hasQuestion = version == EvidenceWriter.VERSION
                 ? !List.of("key", "prefix").contains(kind)
                 : version == AnswerWriter.FIRST_VERSION;
-        EvidenceQuestion question = asks ? EvidenceQuestion.read(table, kind, json) : null;
-        boolean oneKey = !asks && choice(kind, "key", "prefix");
+        EvidenceQuestion question = hasQuestion ? EvidenceQuestion.read(table, kind, json) : null;
+        boolean oneKey = !hasQuestion && choice(kind, "key", "prefix");
         byte[] key = question == null ? json.field(',', "key").bytes() : new byte[0];
         long shard = json.field(',', "shard").number();
         long shards = json.field(',', "shards").number();
@@ -123,7 +125,8 @@ final class EvidencePartChecker {
         }
         try {
             if (version == EvidenceWriter.VERSION && question != null && question.filtersOnlyByKind()) {
-                // Refuses an unknown kind, and also an empty one, which a question on the command line may have.
+                // Reject an unknown kind of change, and also an empty one, although the command line tolerates that in
+                // a query.
                 Stream.of(question.text("kind").split(",", -1)).forEach(RecordChange.Kind::parse);
             }
             EvidenceSelection selection = new EvidenceSelection(TableName.of(table), oneKey, key);
@@ -214,7 +217,10 @@ final class EvidencePartChecker {
         return revisions;
     }
 
-    /** Checks the receipt of an entry of a system table, which must have its value. */
+    /**
+     * Checks that a receipt proves the given key of a system table, with its value, under the part's checkpoint.
+     * Returns the entry.
+     */
     ProvedEntry systemEntry(Receipt receipt, TableName table, byte[] key) throws ProofException {
         ProvedEntry entry = ReceiptVerifier.verifyUnder(receipt, head);
         require(
@@ -271,7 +277,10 @@ final class EvidencePartChecker {
         return entry;
     }
 
-    /** The proofs of state must find exactly the revisions that have receipts. */
+    /**
+     * Checks the completeness of whole histories, and returns what is proved. If the part has state proofs, they must
+     * find exactly the revisions that have receipts.
+     */
     private Coverage completeness(List<Evidence.Revision> revisions, long end)
             throws MalformedException, ProofException {
         Totals totals = beginning.tellsOfBreaks() && isNext("totals") ? totalsAt(end) : null;
@@ -291,7 +300,8 @@ final class EvidencePartChecker {
         while (question != null) {
             ProvedState page = statePage(question);
             if (totals == null || page.root().entries() < totals.entries()) {
-                proved = Math.min(proved, page.root().blocks()); // Later blocks rest on the confirmation.
+                // Blocks after the root are not proved, since only the signers' confirmation covers them.
+                proved = Math.min(proved, page.root().blocks());
             }
             for (ProvedRevision found : page.revisions()) {
                 require(
@@ -310,7 +320,10 @@ final class EvidencePartChecker {
         return both.totalsAt(end, both.newer);
     }
 
-    /** Reads and checks the next page of a proof of state. */
+    /**
+     * Reads and checks the next page of a state proof, and the consistency proof that links its checkpoint to the
+     * part's.
+     */
     ProvedState statePage(StateQuestion question) throws MalformedException, ProofException {
         require(isNext("state"), "the last pages of the proof of state are missing");
         StateProof proof = StateProof.parse(take().getBytes(UTF_8));

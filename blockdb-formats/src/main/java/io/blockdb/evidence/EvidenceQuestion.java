@@ -29,15 +29,17 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The question that an evidence file answers, as its first line has it. Members send this record to each other.
+ * The query that an evidence file answers, as the file's first line states it. Cluster members send this record to each
+ * other.
  *
- * @param table a client's table
- * @param kind which list is asked for
- * @param from a moment, such as {@code 12}, {@code 12.40} or <code>&#64;1795276496125697</code>; null for the beginning
- * @param to a moment; null for the present
- * @param filters sorted by name
- * @param sum the fields to add up; empty for none
- * @param groupBy the fields by which the page groups the sums of a search; empty for none
+ * @param table the queried client table
+ * @param kind the type of query
+ * @param from the start of the period: a height such as {@code 12}, a cross-shard snapshot such as {@code 12.40}, or a
+ *     time in microseconds such as <code>&#64;1795276496125697</code>; null for the beginning of the ledger
+ * @param to the end of the period, or the point in time of a search, in the same form; null for the present
+ * @param filters the filters, sorted by name
+ * @param sum the fields to sum; empty for none
+ * @param groupBy the fields by which the HTML page groups the sums of a search; empty for none
  */
 public record EvidenceQuestion(
         TableName table,
@@ -47,10 +49,10 @@ public record EvidenceQuestion(
         List<Filter> filters,
         String sum,
         String groupBy) {
-    /** The filters whose texts are keys in base64. */
+    /** The names of the filters whose values are record keys, in base64. */
     public static final List<String> KEY_FILTERS = List.of("key", "prefix", "from_key", "to_key");
 
-    /** For each parameter of a question, other than its table and its moments, the kinds that take it. */
+    /** Maps each query parameter, other than the table and the points in time, to the types of query that accept it. */
     public static final Map<String, Set<Kind>> PARAMETERS = Map.ofEntries(
             Map.entry("key", Set.of(Kind.DIFF, Kind.FIND)),
             Map.entry("prefix", Set.of(Kind.DIFF, Kind.FIND)),
@@ -70,16 +72,20 @@ public record EvidenceQuestion(
     private static final Pattern MOMENT =
             Pattern.compile("(?=.)(N(?:\\.N){0,63})?(?:@(N))?".replace("N", "(?:0|[1-9][0-9]{0,15})"));
 
-    /** The lists that can be asked for. */
+    /** The types of query that an evidence file can answer. */
     public enum Kind {
-        /** The records that have changed in a period. */
+        /** Lists the records that changed in a period, each with its net change. */
         DIFF,
-        /** The writes and erasures of a period. */
+        /** Lists the individual writes and erasures of a period. */
         LOG,
-        /** The records that meet conditions at a moment. */
+        /** Lists the records that match a condition at a point in time. */
         FIND;
 
-        /** @throws IllegalArgumentException unless it is the name of a kind, in lower case */
+        /**
+         * Parses the lower-case name of a query type.
+         *
+         * @throws IllegalArgumentException if the name is unknown
+         */
         public static Kind parse(String name) {
             return Stream.of(values())
                     .filter(kind -> kind.toString().equals(name))
@@ -95,14 +101,19 @@ public record EvidenceQuestion(
     }
 
     /**
-     * One filter. A file may have filters that this release does not know.
+     * One filter of a query. A file may have filters that this release does not recognise.
      *
-     * @param name that of its parameter in HTTP
-     * @param text its value
+     * @param name the name of the filter's HTTP parameter
+     * @param text the filter's value
      */
     public record Filter(String name, String text) {}
 
-    /** @throws IllegalArgumentException if a file must not have this question */
+    /**
+     * Creates a query, and checks only that it is well-formed for a file.
+     *
+     * @throws IllegalArgumentException if a point in time is malformed, a search has a start, or the filter names are
+     *     not lower case and ascending
+     */
     public EvidenceQuestion {
         filters = List.copyOf(filters);
         Stream.of(from, to).forEach(EvidenceQuestion::point);
@@ -119,10 +130,10 @@ public record EvidenceQuestion(
     }
 
     /**
-     * The question that somebody asks.
+     * Builds the normalised query from a user's request, and checks that this release can run it.
      *
-     * @param given texts by the names of {@link #PARAMETERS}
-     * @throws IllegalArgumentException if it cannot be answered
+     * @param given the values of the request's parameters, keyed by the names in {@link #PARAMETERS}
+     * @throws IllegalArgumentException if the query cannot be run
      */
     public static EvidenceQuestion of(
             TableName table, Kind kind, @Nullable ReadPoint from, ReadPoint to, Map<String, String> given) {
@@ -130,7 +141,7 @@ public record EvidenceQuestion(
             throw new IllegalArgumentException(
                     "a date means its end: for the changes of today, begin the period with the date of yesterday");
         }
-        // Each parameter is tried alone first, so that an error can name it.
+        // Validate each parameter on its own first, so that the error message can name it.
         given.forEach((name, text) -> {
             try {
                 assemble(TableName.DEFAULT, kind, null, null, Map.of(name, text))
@@ -139,9 +150,9 @@ public record EvidenceQuestion(
                 throw new IllegalArgumentException(name + ": " + e.getMessage(), e);
             }
         });
-        EvidenceQuestion asked = assemble(table, kind, from == null ? null : moment(from), moment(to), given);
-        asked.requireAnswerable();
-        return asked;
+        EvidenceQuestion question = assemble(table, kind, from == null ? null : moment(from), moment(to), given);
+        question.requireAnswerable();
+        return question;
     }
 
     private static EvidenceQuestion assemble(
@@ -149,7 +160,8 @@ public record EvidenceQuestion(
         Map<String, String> texts = new TreeMap<>(given);
         texts.computeIfPresent(
                 "kind", (name, text) -> kinds(text).map(String::valueOf).collect(Collectors.joining(",")));
-        // These three filters apply even if their text is empty. The empty author is that of a write without a login.
+        // Drop empty filters, except these three, for which an empty value has a meaning. The empty author matches
+        // unauthenticated writes.
         texts.entrySet()
                 .removeIf(each -> each.getValue().isEmpty()
                         && !List.of("author", "key", "to_key").contains(each.getKey()));
@@ -161,7 +173,10 @@ public record EvidenceQuestion(
         return new EvidenceQuestion(table, kind, from, to, filters, sum, groupBy);
     }
 
-    /** A writer must never seal a filter that it has not applied, also if a newer member asks for it. */
+    /**
+     * Throws unless this release can apply every parameter of the query. A writer must never seal a filter that it has
+     * not applied, even if a newer member requests it.
+     */
     void requireAnswerable() {
         for (String name : parameters().keySet()) {
             if (!PARAMETERS.getOrDefault(name, Set.of()).contains(kind)) {
@@ -169,14 +184,17 @@ public record EvidenceQuestion(
                         "the question " + kind + " takes no '" + name + "': leave it out, or ask another question");
             }
         }
-        // Each of these refuses what it cannot read.
+        // Build the queries only for their validation: each throws on a parameter that it cannot parse.
         var unused = List.of(
                 wholeTable(),
                 kind == Kind.LOG ? activity() : diff(),
                 search().sum(sum).groupBy(groupBy));
     }
 
-    /** The filters, the sum and the groups, as {@link #of} takes them. */
+    /**
+     * Returns the filters and the non-empty {@code sum} and {@code group_by} as one map, in the form that {@link #of}
+     * accepts.
+     */
     public Map<String, String> parameters() {
         Map<String, String> all = new TreeMap<>(Map.of("sum", sum, "group_by", groupBy));
         all.values().removeIf(String::isEmpty);
@@ -191,7 +209,7 @@ public record EvidenceQuestion(
                 : Objects.toString(point.cut(), "") + (micros == null ? "" : "@" + Math.max(0, micros));
     }
 
-    /** Reads {@link #from} or {@link #to}. Null is the present. */
+    /** Parses a point in time in the form of {@link #from} and {@link #to}. Null yields the present. */
     public static ReadPoint point(@Nullable String moment) {
         if (moment == null) {
             return ReadPoint.NOW;
@@ -209,28 +227,35 @@ public record EvidenceQuestion(
         return ReadPoint.NOW.dated(cut, parts.group(2) == null ? null : Long.valueOf(parts.group(2)));
     }
 
-    /** The time of a moment that names no blocks; otherwise null. */
+    /**
+     * Returns the time of a point in time that is given only as a time, in microseconds since the Unix epoch. Returns
+     * null if it has heights, or is null.
+     */
     static @Nullable Long timeAlone(@Nullable String moment) {
         ReadPoint point = point(moment);
         return point.cut() == null ? point.micros() : null;
     }
 
     /**
-     * The time that a ledger must reach: that of the end, or without an end that of the start. Null if that moment is
-     * no time.
+     * Returns the latest time that the query names, which each ledger must be shown to have reached: that of
+     * {@link #to}, or of {@link #from} if the query is open-ended. Null unless that bound is given only as a time.
      */
     @Nullable
     Long lastTime() {
         return timeAlone(to == null ? from : to);
     }
 
-    /** Whether the only filter is the kind of change. From version 4 on, checkers apply that one themselves. */
+    /**
+     * Returns whether the only filter is on the kind of change. From format version 4 on, checkers apply that filter
+     * themselves.
+     */
     boolean filtersOnlyByKind() {
         return kind != Kind.FIND && filters.size() == 1 && filters.get(0).name.equals("kind");
     }
 
     /**
-     * Whether a proof of the writes proves the answer. It says nothing about one that has only erasures and expiries.
+     * Returns whether proving the period's writes complete also proves the result complete. That needs a query without
+     * filters, or one filtered only by kinds that include a write, since erasures and expiries are not proved.
      */
     boolean isAnsweredByWrites() {
         return filters.isEmpty()
@@ -240,22 +265,33 @@ public record EvidenceQuestion(
                                         each -> each != RecordChange.Kind.ERASED && each != RecordChange.Kind.EXPIRED));
     }
 
-    /** Whether another question selects the same rows. Sums and groups select none. */
+    /**
+     * Returns whether another query is equal to this one apart from sums and grouping, and so selects the same rows.
+     */
     public boolean selectsAs(EvidenceQuestion other) {
         return equals(new EvidenceQuestion(other.table, other.kind, other.from, other.to, other.filters, sum, groupBy));
     }
 
-    /** Whether the answer says something about values, also if the file withholds them. */
+    /**
+     * Returns whether the result reveals something about values even if the file withholds them, so that the requester
+     * needs read permission.
+     */
     public boolean readsValues() {
         return kind == Kind.FIND || Stream.of("where", "changed_field", "sum").anyMatch(parameters()::containsKey);
     }
 
-    /** Whether the file says which of its entries are rows. */
+    /**
+     * Returns whether the file has the line {@code listed}, which says which of its entries are rows. Only a filtered
+     * log has it.
+     */
     boolean listsEntries() {
         return kind == Kind.LOG && !filters.isEmpty();
     }
 
-    /** The numbers of blocks after which each record has a proof of state. Block 0 has no entry of a client. */
+    /**
+     * Returns the block counts at which each record needs a state proof: the period's start, unless only block 0
+     * precedes it, and also its end for a search or a filtered query.
+     */
     List<Long> provedAt(long start, long end) {
         List<Long> blocks = new ArrayList<>(start > 1 ? List.of(start) : List.of());
         if (kind == Kind.FIND || !filters.isEmpty()) {
@@ -264,17 +300,17 @@ public record EvidenceQuestion(
         return blocks;
     }
 
-    /** How the changes of its period have reached the ledgers of a store. */
+    /** Looks up the source and the recording gaps of the queried table in the queried period. */
     public Recording recording(HostedStore store) throws IOException {
         return store.recording(table, from == null ? null : point(from), point(to));
     }
 
-    /** All records of the table. */
+    /** Returns the selection of all records in the queried table. */
     public EvidenceSelection wholeTable() {
         return new EvidenceSelection(table, false, new byte[0]);
     }
 
-    /** The keys that can be selected. */
+    /** Returns the range of keys that the query's key filters allow, which is all keys if it has none. */
     public KeyRange range() {
         byte[] key = bytes("key");
         byte[] prefix = bytes("prefix");
@@ -293,7 +329,7 @@ public record EvidenceQuestion(
         return text == null ? null : Base64.getDecoder().decode(text);
     }
 
-    /** The text of a filter; empty without it. */
+    /** Returns the value of a filter, or the empty string if the query lacks that filter. */
     String text(String filter) {
         return parameters().getOrDefault(filter, "");
     }
@@ -325,13 +361,14 @@ public record EvidenceQuestion(
         return Query.of(table).where(text("where")).order(text("order")).scanMax(Long.MAX_VALUE);
     }
 
-    /** Writes the fields of the first line that follow the table. */
+    /** Writes the query's fields into the first line of a part, where they follow the table name. */
     void write(JsonGenerator json) throws IOException {
         json.writeStringField("kind", kind.toString());
         json.writeStringField("from", from);
         json.writeStringField("to", to);
         if (filters.isEmpty()) {
-            // The JavaScript checker of 0.3.0 cannot parse {}. It would call the file invalid, and not too new.
+            // Write null, because the JavaScript checker of release 0.3.0 cannot parse {}. It would report the file as
+            // invalid instead of too new.
             json.writeNullField("filters");
         } else {
             json.writeObjectFieldStart("filters");
@@ -344,7 +381,7 @@ public record EvidenceQuestion(
         json.writeStringField("group_by", groupBy);
     }
 
-    /** Reads what {@link #write} has written after the kind. */
+    /** Reads the fields that {@link #write} produces, except the kind, which the caller has already read. */
     static EvidenceQuestion read(String table, String kind, JsonReader json) throws MalformedException {
         String from = json.field(',', "from").stringOrNull();
         String to = json.field(',', "to").stringOrNull();

@@ -7,14 +7,19 @@ import io.blockdb.proof.StateQuestion;
 import java.util.Arrays;
 
 /**
- * The records that an evidence file is about.
+ * The records that an evidence file covers: one key, or all keys with a prefix.
  *
- * @param table a client's table
- * @param oneKey whether it is one record, and not all with a prefix
+ * @param table a client table
+ * @param oneKey whether {@code key} is an exact key rather than a prefix
  * @param key the key or the prefix. The empty prefix selects the whole table
  */
 public record EvidenceSelection(TableName table, boolean oneKey, byte[] key) {
-    /** @throws IllegalArgumentException if the table belongs to BlockDB, or no key has this length */
+    /**
+     * Creates a selection, and validates it.
+     *
+     * @throws IllegalArgumentException if the table is a system table, the key or prefix is too long, or an exact key
+     *     is empty
+     */
     public EvidenceSelection {
         if (table.isSystem()) {
             throw new IllegalArgumentException("table '" + table + "' belongs to BlockDB, and evidence files are about"
@@ -26,17 +31,22 @@ public record EvidenceSelection(TableName table, boolean oneKey, byte[] key) {
         }
     }
 
-    /** Whether another selection has the same records. */
+    /**
+     * Returns whether another selection has the same table and the same key or prefix. Unlike {@code equals}, it
+     * compares the key's contents.
+     */
     public boolean isSame(EvidenceSelection other) {
         return table.equals(other.table) && oneKey == other.oneKey && Arrays.equals(key, other.key);
     }
 
-    /** The keys of the records. */
+    /** Returns the range of the selected keys. */
     public KeyRange range() {
         return oneKey ? KeyRange.between(key, Arrays.copyOf(key, key.length + 1)) : KeyRange.prefix(key);
     }
 
-    /** The question for the proof that no revision is missing. */
+    /**
+     * Returns the state proof query for all revisions of the selected records within the first {@code blocks} blocks.
+     */
     StateQuestion question(long blocks) {
         return (oneKey ? StateQuestion.history(table, key) : StateQuestion.histories(table, key)).at(blocks);
     }

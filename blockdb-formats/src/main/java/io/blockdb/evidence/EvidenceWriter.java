@@ -46,25 +46,41 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes what one ledger contributes to an evidence file: its <i>part</i>. docs/internals/proof-files.md has the
- * format.
+ * Writes one <i>part</i> of an evidence file: the JSON lines that one ledger contributes, ending with a seal. The
+ * {@code write} methods produce whole histories, and {@link AnswerWriter} uses the other methods for query results.
+ * docs/internals/proof-files.md specifies the format.
  *
- * <p>Threading: one thread. An instance writes one part.
+ * <p>Threading: not thread-safe. An instance writes one part.
  */
 public final class EvidenceWriter {
-    /** The most bytes of all parts of a file. A browser checks that much within seconds, and a small heap holds it. */
+    /**
+     * The maximum combined size of all parts of a file, in bytes. A browser checks that much within seconds, and it
+     * fits into a small heap.
+     */
     public static final int BYTES_MAX = 16 << 20;
 
-    /** The newest version of the format. It tells of breaks, and only it can get a tick. */
+    /**
+     * The newest version of the evidence file format. It reports recording gaps, so only this version can get a check
+     * mark in the verdict.
+     */
     public static final int VERSION = 4;
 
-    /** Version 2 adds erasures without their reasons. Older checkers refuse it, so a part has it only if it must. */
+    /**
+     * Format version 2, which allows erasure receipts that withhold the reason. Older checkers reject it, so a part
+     * uses it instead of version 1 only if necessary.
+     */
     private static final int VERSION_WITHOUT_REASONS = 2;
 
-    /** No line of a revision is shorter. */
+    /**
+     * A lower bound on the size in bytes of one revision's line, used to reject an oversized selection before any
+     * receipt is built.
+     */
     static final int REVISION_BYTES_MIN = 600;
 
-    /** A longer value stays in base64, because escapes could make it six times as long. */
+    /**
+     * The maximum length in bytes of a value that is written as readable text. A longer value stays in base64, because
+     * JSON escapes could make it six times as long.
+     */
     private static final int TEXT_BYTES_MAX = 64 << 10;
 
     private final Replica replica;
@@ -76,7 +92,10 @@ public final class EvidenceWriter {
     private final EvidenceLineBuffer lines;
     private final Set<String> authors = new TreeSet<>();
 
-    /** Many proofs of state have the same confirmation, so the other members sign each only once. */
+    /**
+     * Maps this member's root confirmations to their cosigned versions. Many state proofs share a confirmation, so the
+     * other members sign each only once.
+     */
     private final Map<Checkpoint, Checkpoint> confirmations = new HashMap<>();
 
     private final Queue<StatePage> states = new ArrayDeque<>();
@@ -84,17 +103,21 @@ public final class EvidenceWriter {
 
     private record StatePage(String json, long treeSize) {}
 
-    /** The other members of a cluster. */
+    /** Obtains the signatures of the other members of a cluster. */
     @FunctionalInterface
     public interface Cosigners {
-        /** Those of a database that is alone. */
+        /** Adds no signatures, for a standalone database. */
         Cosigners NONE = own -> own;
 
-        /** Adds their signatures to a checkpoint. */
+        /** Returns this member's checkpoint with the other members' signatures added. */
         Checkpoint cosigned(Checkpoint own) throws IOException;
     }
 
-    /** @param bytesMax what is left of {@link #BYTES_MAX} */
+    /**
+     * Prepares to write the part of one ledger.
+     *
+     * @param bytesMax the part's size limit in bytes: what earlier parts have left of {@link #BYTES_MAX}
+     */
     public EvidenceWriter(
             Replica replica, Cosigners cosigners, EvidenceSelection selection, EvidenceRights rights, int bytesMax)
             throws IOException {
@@ -108,13 +131,15 @@ public final class EvidenceWriter {
     }
 
     /**
-     * Returns the part in version 1 or 2.
+     * Writes and returns a part with whole histories, in format version 1 or 2.
      *
-     * @param head the part shows the state after the blocks of this checkpoint
-     * @param anchors what the anchors had accepted before that was signed
+     * @param head the part's checkpoint; the part shows the state after its blocks
+     * @param anchors the checkpoints that the anchors had accepted before {@code head} was signed
      * @param page the {@link EvidencePage#hash} of the page that will contain the part
-     * @param made when the file was begun, in microseconds. It tells its parts from those of other files
-     * @param complete whether a proved table gets the proof that nothing is missing, which shows keys of other records
+     * @param made when the creation of the file began, in microseconds since the Unix epoch. It also distinguishes this
+     *     file's parts from those of other files
+     * @param complete whether to add the proof of completeness if the table has state proofs. That proof discloses keys
+     *     of other records
      * @throws StoreException if the part is too large, or an anchor contradicts the ledger
      */
     public byte[] write(Checkpoint head, List<AnchoredCheckpoint> anchors, Hash page, long made, boolean complete)
@@ -135,12 +160,13 @@ public final class EvidenceWriter {
     }
 
     /**
-     * Returns the part in version 4. That may add totals to the ledger.
+     * Writes and returns a part with whole histories, in format version 4. This may append totals to the ledger.
      *
-     * @param checkpoints signs the ledger as it is. It is called after the proofs of state, so that it covers their
-     *     roots
-     * @param recording that of the table from its beginning, in all shards
-     * @param admin whether the caller may raise the level for totals
+     * @param checkpoints returns a signed checkpoint of the ledger's current state. It is called after the state proofs
+     *     are made, so that the checkpoint covers their roots
+     * @param recording the source and recording gaps of the table since its beginning, across all shards
+     * @param admin whether the caller is an administrator, who may raise the feature version for totals and has no rate
+     *     limit on them
      */
     public byte[] write(
             Task<Checkpoint> checkpoints,
@@ -155,14 +181,16 @@ public final class EvidenceWriter {
         SortedMap<Long, byte[]> selected = keysBySequence(state);
         long end = state.height() + 1;
         StateRoot root = complete && state.isProved(selection.table()) ? confirmRoot(end) : null;
-        // The table has no entry after its root. If the part ends there, its bounds date the last proved block.
+        // The table has no entries after its root. If the part ends at the root, the headers in its bounds date the
+        // last proved block.
         long known = root == null ? end : Math.min(end, root.blocks());
-        // The file has the date of its oldest part. So an idle shard must show that it has reached the present.
+        // The file is dated by its oldest part, so with several parts even an idle shard must prove that it has reached
+        // the present.
         long time = !selection.oneKey() && db.shard().layout() != null ? made : Math.min(made, recording.loaded());
         boolean totals = !reaches(known, time) && db.engine().totals().record(selection.table(), end, end, admin);
         if (!totals && known < end) {
-            // The ledger has gone on since the root. Without later totals, the file would look like one from an old
-            // copy.
+            // The ledger has grown since the table's root. Record later totals, or the file would look like one from an
+            // old copy.
             end = db.engine().totals().recordIdle(selection.table(), known, end, admin);
             totals = end > known;
         }
@@ -181,7 +209,10 @@ public final class EvidenceWriter {
         return end(head, anchors);
     }
 
-    /** Whether a part that ends before a block has a {@link Coverage#reach} of at least some time. */
+    /**
+     * Returns whether a part that covers the blocks before height {@code end} would have a {@link Coverage#reach} of at
+     * least {@code time}, in microseconds since the Unix epoch.
+     */
     boolean reaches(long end, long time) throws IOException {
         return db.block(end - 1).timestamp() >= time
                 || (end <= db.snapshot().height() && db.block(end).timestamp() > time);
@@ -206,10 +237,10 @@ public final class EvidenceWriter {
     }
 
     /**
-     * Makes sure that the table's root for some blocks is written and confirmed.
-     * Any proof does that, and each shard proves a prefix.
+     * Ensures that the table has a written and confirmed root for the given block count, and returns it. Any state
+     * proof has that effect, so this requests a small prefix proof, which every shard can serve.
      *
-     * @return null if the root is missing, and the ledger takes none, as in a backup copy
+     * @return null if the root is missing and the ledger is not writable, as in a snapshot backup
      */
     @Nullable
     StateRoot confirmRoot(long blocks) throws IOException {
@@ -243,7 +274,10 @@ public final class EvidenceWriter {
         });
     }
 
-    /** Adds the line that {@link ReceiptPair} reads. */
+    /**
+     * Adds a line with the receipts of two roots or two totals, given by their sequences, which {@link ReceiptPair}
+     * reads. A negative sequence is written as null.
+     */
     void receipts(String field, long older, long newer, Checkpoint head) throws IOException {
         line(json -> {
             json.writeFieldName(field);
@@ -266,7 +300,7 @@ public final class EvidenceWriter {
         lines.add(fields);
     }
 
-    /** Adds the proofs of state, the anchors and the seal, and returns the part. */
+    /** Appends the queued state proofs, the anchored checkpoints and the seal, and returns the finished part. */
     byte[] end(Checkpoint head, List<AnchoredCheckpoint> anchors) throws IOException {
         for (StatePage page; (page = states.poll()) != null; ) {
             lines.add(page.json);
@@ -282,14 +316,18 @@ public final class EvidenceWriter {
         return lines.bytes();
     }
 
-    /** @param asked writes the fields between the table and the shard */
-    void beginning(int version, Checkpoint head, Hash page, long made, EvidenceLineBuffer.Fields asked)
+    /**
+     * Adds the part's first line.
+     *
+     * @param selectionFields writes the fields that describe the selection or query, between the table and the shard
+     */
+    void beginning(int version, Checkpoint head, Hash page, long made, EvidenceLineBuffer.Fields selectionFields)
             throws IOException {
         ShardLayout layout = db.shard().layout();
         lines.add(json -> {
             json.writeNumberField("evidence", version);
             json.writeStringField("table", selection.table().toString());
-            asked.write(json);
+            selectionFields.write(json);
             json.writeNumberField(
                     "shard", layout == null ? 0 : layout.shardOf(head.origin().ledgerId()));
             json.writeNumberField("shards", layout == null ? 1 : layout.count());
@@ -306,8 +344,8 @@ public final class EvidenceWriter {
     }
 
     /**
-     * Key and value are written as text where they are text, so that the file can be read and searched without a
-     * program.
+     * Adds the line of one revision, with its receipt and any erasure. A key or value in valid UTF-8 is written as
+     * text, so that the file can be read and searched without a special program.
      */
     private void revision(Receipt whole, Snapshot state, Checkpoint head) throws IOException {
         Receipt receipt = rights.values() ? whole : whole.withheld();
@@ -345,7 +383,7 @@ public final class EvidenceWriter {
         }
     }
 
-    /** The text of UTF-8, or null if the bytes are none. */
+    /** Decodes UTF-8, or returns null if the bytes are not valid UTF-8. */
     private static @Nullable String textOf(byte[] bytes) {
         String text = new String(bytes, UTF_8);
         return Arrays.equals(text.getBytes(UTF_8), bytes) ? text : null;
@@ -363,7 +401,10 @@ public final class EvidenceWriter {
         }
     }
 
-    /** Makes the pages of a proof of state. {@link #end} adds them, each with the proof that links it to the head. */
+    /**
+     * Creates and queues all pages of a state proof, without values. {@link #end} appends them, each with the
+     * consistency proof that links it to the part's checkpoint.
+     */
     void proveState(StateQuestion first) throws IOException {
         for (StateQuestion question = first; question != null; ) {
             StateProof page = db.provedTables().prove(question, ProvedTables.LIMIT_MAX);

@@ -13,24 +13,34 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * The filters of a file, in the words of its verdict. Without them, the answer to a narrow question would read like
- * that to a wide one. docs/internals/verdict.md specifies the words, and the JavaScript checker has the same.
+ * Describes an evidence file's filters in the text of its verdict, so that the result of a narrow query cannot be
+ * mistaken for that of a broad one. docs/internals/verdict.md specifies the wording, which the JavaScript checker
+ * shares.
  *
  * <p>Immutable.
  */
 final class FilterText {
-    /** Each kind of change as a noun. That of {@code changed} is not "change", which stands for all kinds. */
+    /**
+     * The noun for each kind of change. The kind {@code changed} is called "update", because "change" stands for all
+     * kinds.
+     */
     private static final Map<String, String> NOUNS = Map.of(
             "added", "addition", "changed", "update", "deleted", "deletion", "expired", "expiry", "erased", "erasure");
 
     private static final int CHARACTERS_MAX = 100;
 
-    /** The maker of a file chooses its filters. They must not add a line or a check mark to the verdict. */
+    /**
+     * Matches the characters that are escaped in a filter's value. Whoever makes a file chooses its filters, and must
+     * not be able to inject a line break or a check mark into the verdict.
+     */
     private static final Pattern UNUSUAL = Pattern.compile("[^ -~\\p{L}\\p{M}\\p{N}\\p{Sc}]");
 
     private final List<Filter> filters;
 
-    /** The nouns of the filter {@code kind}. Empty without that filter, or if it has an unknown kind. */
+    /**
+     * The nouns for the kinds of change that the filter {@code kind} selects. Empty without that filter, or if it names
+     * an unknown kind.
+     */
     private final List<String> kinds;
 
     FilterText(Evidence evidence) {
@@ -53,13 +63,13 @@ final class FilterText {
                         keys.oneKey() ? "key" : "prefix", Base64.getEncoder().encodeToString(keys.key())));
     }
 
-    /** Whether the question asks for some kinds of change. */
+    /** Returns whether the query is restricted to certain known kinds of change. */
     boolean namesKinds() {
         return !kinds.isEmpty();
     }
 
     /**
-     * The result of a diff or a log without rows, such as "no deletion". Only a question without filters gets "no
+     * Returns the text for a diff or log without rows, such as "no deletion". Only a query without filters gets "no
      * change".
      */
     String emptyResult() {
@@ -67,8 +77,9 @@ final class FilterText {
     }
 
     /**
-     * What precedes the counts of a diff. These are net effects, so a record that was deleted and entered again counts
-     * as changed. That must not read as if a question for deletions had found none.
+     * Returns the text that precedes the counts of a diff filtered by kind, or the empty string if every row has a
+     * requested kind. The counts are net effects, so a deleted and recreated record counts as changed. Without this
+     * prefix, a query for deletions would seem to have found none.
      */
     String beforeCounts(List<AnswerRow> rows) {
         return !namesKinds()
@@ -80,12 +91,15 @@ final class FilterText {
                         + kinds.stream().map(Headline::plural).collect(Collectors.joining(" or ")) + ", net effect ";
     }
 
-    /** What the headline ends with; empty without filters. */
+    /** Returns the suffix of the headline that lists all filters, or the empty string without filters. */
     String inHeadline() {
         return filters.isEmpty() ? "" : " (" + filteredBy(filters) + ")";
     }
 
-    /** What the claim Complete begins with, such as "only deletions: "; empty without filters. */
+    /**
+     * Returns the prefix for the text of the claim Complete, such as "only deletions: ", or the empty string without
+     * filters.
+     */
     String inClaim() {
         List<String> limits = new ArrayList<>();
         if (namesKinds()) {
@@ -97,7 +111,7 @@ final class FilterText {
         return limits.isEmpty() ? "" : String.join(", ", limits) + ": ";
     }
 
-    /** The filters that the nouns do not express. */
+    /** Returns all filters except a {@code kind} filter that is already expressed by the nouns in {@link #kinds}. */
     private List<Filter> others() {
         return filters.stream()
                 .filter(each -> !(namesKinds() && each.name().equals("kind")))

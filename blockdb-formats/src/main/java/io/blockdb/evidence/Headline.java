@@ -15,7 +15,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** What a file is about, and between which dates its evidence speaks. Immutable. */
+/**
+ * Computes the dates between which an evidence file's claims hold, and formats the verdict's headline: table, dates and
+ * result. All times are in microseconds since the Unix epoch. Immutable.
+ */
 final class Headline {
     private static final DateTimeFormatter MINUTE =
             DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm", Locale.ROOT).withZone(ZoneOffset.UTC);
@@ -34,7 +37,10 @@ final class Headline {
         return MINUTE.format(Instant.ofEpochMilli(micros / 1000));
     }
 
-    /** A number with its noun. It has no separators, so that all checkers print the same. */
+    /**
+     * Formats a number with its noun in singular or plural. It uses no digit grouping, so that all checkers print the
+     * same text.
+     */
     static String count(long number, String noun) {
         return number + " " + (number == 1 ? noun : plural(noun));
     }
@@ -51,7 +57,10 @@ final class Headline {
         return answer.periods().stream().mapToLong(ofBlock).max().orElseThrow();
     }
 
-    /** A moment may have blocks and a time. Writes are listed from the blocks on, and breaks from the time on. */
+    /**
+     * Returns the start time of the query's period. If the start has both heights and a time, the later one applies,
+     * because writes are listed from the heights on, and recording gaps from the time on.
+     */
     private static long start(Answer answer) {
         String from = answer.question().from();
         long time = Objects.requireNonNullElse(EvidenceQuestion.point(from).micros(), 0L);
@@ -76,7 +85,7 @@ final class Headline {
                         latest(answer, Answer.Period::endTime));
     }
 
-    /** The time that every ledger is shown to have reached, up to the question's end. */
+    /** Returns the time that every ledger is shown to have reached, but no later than the end of the query. */
     long reach() {
         return evidence.parts().stream()
                 .mapToLong(part -> part.coverage().reach())
@@ -87,21 +96,27 @@ final class Headline {
         return recording == null || recording.reached() == 0 ? reach() : Math.min(reach(), recording.reached());
     }
 
-    /** Evidence that ends at such a time says nothing about the period. The time 0 is none. */
+    /**
+     * Returns whether evidence that ends at {@code time} says nothing about the period, because the time is before its
+     * start or is 0, which means unknown.
+     */
     private boolean isBeforeStart(long time) {
         return time == 0 || time < Objects.requireNonNullElse(from(), 0L);
     }
 
     /**
-     * Whether a ledger ends before the period's start, or before the last time that the question names, as an old copy
-     * does.
+     * Returns whether a ledger ends before the latest time that the query names or, in format version 4, before the
+     * period's start. An old copy of the database does that.
      */
     boolean endsEarly() {
         Long named = answer == null ? null : answer.question().lastTime();
         return (named != null && reach() < named) || (recording != null && isBeforeStart(reach()));
     }
 
-    /** The listed breaks. A short lag is not listed, but it is a break too if it covers the whole period. */
+    /**
+     * Returns the recording gaps to report. These are the file's gaps or, if it lists none and the watermark is before
+     * the period's start, one lag from the watermark to the period's end.
+     */
     List<Recording.Span> breaks(Recording listed) {
         return listed.breaks().isEmpty() && listed.reached() != 0 && isBeforeStart(listed.reached())
                 ? List.of(new Recording.Span(Recording.Kind.LAG, listed.reached(), end(), 0))

@@ -6,11 +6,16 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Verifier keys as plain text, in which a threshold counts each member once. */
+/**
+ * Formats verifier keys as plain text, grouped so that a checker counts each cluster member once towards its threshold.
+ */
 public final class KeyText {
     private KeyText() {}
 
-    /** A line for each key. Empty lines separate the signers only if a line is not enough for one of them. */
+    /**
+     * Returns one line for each key. If there are several members and one has several keys for a ledger, the keys are
+     * grouped by signer, with an empty line between groups.
+     */
     public static List<String> lines(List<LedgerKey> keys) {
         Map<String, List<LedgerKey>> signers = new LinkedHashMap<>();
         for (LedgerKey key : keys) {

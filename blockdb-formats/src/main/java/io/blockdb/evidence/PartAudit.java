@@ -40,10 +40,11 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares one part of an evidence file with its ledger. It asks as any client does, and shares no selection with the
- * writer of the file. Its memory grows with the file, and not with the true answer.
+ * Compares one part of an evidence file with its ledger, for {@link EvidenceAudit}. It uses the same queries as any
+ * client, and does not use the file writer's {@link AnswerSelector}. Its memory use grows with the file, not with the
+ * size of the true result.
  *
- * <p>Threading: one thread; used once.
+ * <p>Threading: not thread-safe. An instance is used once.
  */
 final class PartAudit {
     private static final int LATER_WRITES_MAX = 10_000;
@@ -59,23 +60,30 @@ final class PartAudit {
     private final StoreSnapshot now;
     private final long blocks;
 
-    /** The period, as the ledger has it. */
+    /**
+     * The height of the period's first block, resolved from the ledger rather than taken from the file. {@link #end} is
+     * the height after its last block.
+     */
     private final long start;
 
     private final long end;
 
-    /** The rows of the file that the ledger has not given yet. */
+    /** The file's rows that the rerun query has not returned yet. */
     private final Map<Row, Row> unconfirmed = new TreeMap<>(
             Comparator.comparing(Row::key, Arrays::compareUnsigned).thenComparingLong(Row::sequence));
 
-    /** The sequence of the table's first erasure after the period. */
+    /**
+     * The sequence of the table's first erasure after the period; {@code Long.MAX_VALUE} if there is none, or none was
+     * searched for.
+     */
     private long firstLaterErasure = Long.MAX_VALUE;
 
     /**
-     * A row of an answer. Entries are given by their sequences, and -1 stands for none.
+     * A result row in a form in which the file and the ledger can be compared. Entries are identified by their
+     * sequences, and -1 means none.
      *
-     * @param sequence the entry that the row is about; none in a diff, which has one row for each key
-     * @param oldest no filter has read an older value for this row
+     * @param sequence the entry that the row describes; -1 in a diff, which has one row for each key
+     * @param oldest the oldest entry whose value a filter may have read for this row
      */
     private record Row(byte[] key, long sequence, Kind kind, long before, long after, long oldest) {
         static Row ofHit(byte[] key, long sequence) {
@@ -105,7 +113,7 @@ final class PartAudit {
         }
     }
 
-    /** The activity of some blocks, the newest entry first. */
+    /** Pages through the table's activity log in a range of blocks, newest entry first. */
     private final class Pages {
         private final ActivityRequest first;
         private @Nullable ActivityResult last;
@@ -138,7 +146,7 @@ final class PartAudit {
         this.start = question == null || question.from() == null ? 1 : Math.min(end, bound(question.from()));
     }
 
-    /** The number of the ledger's blocks at a moment. */
+    /** Returns the ledger's block count at a point in time of the query. */
     private long bound(String moment) throws IOException {
         ReadPoint point = EvidenceQuestion.point(moment);
         Cut cut = point.cut();
@@ -147,7 +155,10 @@ final class PartAudit {
                 : blocksAt(ledger, Objects.requireNonNull(point.micros()));
     }
 
-    /** The number of a ledger's blocks at any time. Block 0 always counts. */
+    /**
+     * Returns a ledger's block count at a time in microseconds since the Unix epoch. A time before block 0 yields 1,
+     * and a future time the current count.
+     */
     static long blocksAt(Store ledger, long time) throws IOException {
         try {
             return Task.await(ledger.read(ReadPoint.NOW.time(time))).cut().height(0) + 1;
@@ -174,25 +185,25 @@ final class PartAudit {
                 : " of shard " + part.beginning().shard();
     }
 
-    /** The last block before the period. */
+    /** Returns the height of the last block before the period. */
     long blockBefore() {
         return start - 1;
     }
 
-    /** The last block that is compared. */
+    /** Returns the height of the period's last block. */
     long lastBlock() {
         return end - 1;
     }
 
-    /** Whether the ledger has a block after the period. */
+    /** Returns whether the ledger has a block after the period. */
     boolean goesOn() {
         return blocks > end;
     }
 
     /**
-     * Checks that the records of the part have all their entries of the period, and that its count is true.
+     * Checks that the part has all entries of its records in the period, and that its signed count is correct.
      *
-     * @return the present names of the period's authors, as far as the part names them
+     * @return the current names of the period's authors by id, limited to the authors that the part names
      */
     Map<String, String> compareEntries() throws IOException {
         Answer.Period period = part.period();
@@ -226,11 +237,14 @@ final class PartAudit {
         return names;
     }
 
-    /** Whether the part needs a write or an erasure of the period, also if that is no row. */
+    /**
+     * Returns whether the part must contain a write or erasure of this key in the period, even if it is not a row of
+     * the result.
+     */
     private boolean mustShow(byte[] key, boolean isWrite) {
         EvidenceQuestion question = part.beginning().question();
         if (question == null) {
-            // Whole histories may withhold a value in place of its erasure, and say so.
+            // A file of whole histories may omit an erasure, and then reports the value as withheld.
             return isWrite && part.beginning().selection().range().contains(key);
         }
         return switch (question.kind()) {
@@ -245,16 +259,19 @@ final class PartAudit {
     }
 
     /**
-     * Asks the question again, and compares the rows.
+     * Reruns the query on the ledger, and compares the resulting rows with the file's.
      *
-     * @param rows those of the whole file
-     * @param fromTime decides what had expired when the period began
-     * @param toTime the same for its end
-     * @param authorIsKnown false if the question names an author who may have had that name only then
+     * @param rows the rows of the whole file, from all its parts
+     * @param fromTime the time at which expiry is evaluated for the start of the period, in microseconds since the Unix
+     *     epoch
+     * @param toTime the corresponding time for the end of the period
+     * @param authorIsKnown false if the query filters on an author name that may have changed since. Extra rows in the
+     *     file are then not reported
      */
     void compareRows(EvidenceQuestion question, List<AnswerRow> rows, long fromTime, long toTime, boolean authorIsKnown)
             throws IOException {
-        // An erased value meets no condition, and counts as a change of every field.
+        // Later erasures can change the result: an erased value matches no condition, and counts as a change of every
+        // field.
         boolean erasuresRemove = question.kind() == EvidenceQuestion.Kind.FIND
                 || !question.text("where").isEmpty();
         boolean erasuresAdd = !question.text("changed_field").isEmpty();
@@ -263,9 +280,9 @@ final class PartAudit {
         }
         expect(question.kind(), rows);
         switch (question.kind()) {
-            case DIFF -> askChanges(question.diff(), fromTime, toTime, erasuresAdd);
-            case LOG -> askActivity(question.activity(), erasuresAdd);
-            case FIND -> askHits(question.search(), question.range(), toTime);
+            case DIFF -> rerunDiff(question.diff(), fromTime, toTime, erasuresAdd);
+            case LOG -> rerunLog(question.activity(), erasuresAdd);
+            case FIND -> rerunSearch(question.search(), question.range(), toTime);
         }
         for (Row row : unconfirmed.values()) {
             if (authorIsKnown && !(erasuresRemove && wasErasedLater(row))) {
@@ -291,7 +308,7 @@ final class PartAudit {
         }
     }
 
-    private void askChanges(DiffQuery first, long fromTime, long toTime, boolean erasuresAdd) throws IOException {
+    private void rerunDiff(DiffQuery first, long fromTime, long toTime, boolean erasuresAdd) throws IOException {
         StoreSnapshot last = Task.await(ledger.read(after(end, toTime)));
         DiffQuery query = first;
         do {
@@ -304,7 +321,7 @@ final class PartAudit {
         } while (query.position() != null);
     }
 
-    private void askActivity(ActivityQuery query, boolean erasuresAdd) throws IOException {
+    private void rerunLog(ActivityQuery query, boolean erasuresAdd) throws IOException {
         for (Pages pages = new Pages(start, end, query); pages.hasNext(); ) {
             for (ActivityPage.Row row : pages.next().page().rows()) {
                 confirm(Row.of(row.change(), row.sequence()), erasuresAdd);
@@ -312,9 +329,9 @@ final class PartAudit {
         }
     }
 
-    private void askHits(Query first, KeyRange keys, long time) throws IOException {
+    private void rerunSearch(Query first, KeyRange keys, long time) throws IOException {
         StoreSnapshot state = Task.await(ledger.read(after(end, time).sinceExpired(true)));
-        // A server refuses a search without a limit.
+        // A server rejects a search without a scan limit.
         Query query = ledger instanceof LocalStore ? first : first.scanMax(Query.SCAN_MAX);
         do {
             SearchResultPage page = state.find(query, EntryDetail.KEY, () -> {});
@@ -336,7 +353,10 @@ final class PartAudit {
         }
     }
 
-    /** Names the records that the filters can no longer read. Nobody can tell whether the file should have had them. */
+    /**
+     * Finds the values that were erased after the period, and adds a note that names their records. The filters can no
+     * longer read those values, so it is undecidable whether the records belong in the file.
+     */
     private void findLaterErasures(KeyRange keys) throws IOException {
         Set<String> named = new LinkedHashSet<>();
         long values = 0;
@@ -359,7 +379,7 @@ final class PartAudit {
         }
     }
 
-    /** Whether a value that the filters read for a row was erased after the period. */
+    /** Returns whether a value that the filters read for a row was erased after the period. */
     private boolean wasErasedLater(Row row) throws IOException {
         for (long next = Math.max(0, row.oldest); next >= 0 && firstLaterErasure < Long.MAX_VALUE; ) {
             StoreSnapshot.History page = now.history(table, row.key, next, HISTORY_ENTRIES, HISTORY_BYTES);
@@ -377,7 +397,7 @@ final class PartAudit {
         return false;
     }
 
-    /** Tells of the writes that a question without an end would find today. */
+    /** For an open-ended query, adds a note with the number of writes to the table since the end of the file. */
     void reportLaterWrites() throws IOException {
         Pages pages = new Pages(end, blocks, all(Kind.ADDED, Kind.CHANGED, Kind.DELETED));
         long writes = 0;

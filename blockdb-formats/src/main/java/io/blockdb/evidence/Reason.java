@@ -3,7 +3,10 @@ package io.blockdb.evidence;
 import io.blockdb.evidence.Claim.Word;
 import java.util.Locale;
 
-/** Why a claim has its word. Every checker has this list, which docs/internals/verdict.md specifies. */
+/**
+ * The reasons for which a verdict rates a claim as proved, signed or open, each with the format string of its
+ * explanation. docs/internals/verdict.md specifies this list, which every checker shares.
+ */
 public enum Reason {
     RECEIPTS(Word.PROVED, "%s"),
     WRITES(Word.PROVED, "every %swrite up to block %s"),
@@ -41,7 +44,7 @@ public enum Reason {
         this.text = text;
     }
 
-    /** The best word that a claim with this reason can have. */
+    /** Returns the strongest rating that a claim with this reason can have. */
     Word word() {
         return word;
     }

@@ -15,12 +15,13 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The line of a part with two roots or two totals. Each names its shard, so no shard can pass for the whole database.
+ * Reads and checks the line of an evidence file with the receipts of two table roots or two totals, which enclose the
+ * period. Each states its shard and the number of shards, so that one shard cannot pose as the whole database.
  *
- * <p>Threading: that of its part's checker.
+ * <p>Threading: confined to the thread of the part's {@link EvidencePartChecker}.
  */
 final class ReceiptPair {
-    /** Null for the state before the first entry. */
+    /** The receipt for the start of the period. Null stands for the empty table after block 0. */
     final @Nullable Receipt older;
 
     final Receipt newer;
@@ -28,7 +29,7 @@ final class ReceiptPair {
     private final Evidence.Beginning beginning;
     private final TableName table;
 
-    /** Reads the next line of a part. */
+    /** Parses the part's next line, whose only field is {@code field}, without verifying the receipts yet. */
     ReceiptPair(EvidencePartChecker part, Evidence.Beginning beginning, String field) throws MalformedException {
         this.part = part;
         this.beginning = beginning;

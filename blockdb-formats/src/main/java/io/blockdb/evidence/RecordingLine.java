@@ -8,7 +8,10 @@ import java.io.IOException;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The line of version 4 that says how the changes of the period have reached the ledger. */
+/**
+ * Writes and parses the line of an evidence file (format version 4) that states the table's source, the end of its
+ * initial load, its watermark and its recording gaps.
+ */
 final class RecordingLine {
     private RecordingLine() {}
 

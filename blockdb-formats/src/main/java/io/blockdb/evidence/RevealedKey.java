@@ -10,14 +10,14 @@ import java.util.NavigableSet;
 import java.util.stream.Stream;
 
 /**
- * The key of another record that a proof of completeness shows. Such a proof names the neighbors of its records, and
- * the separators on the way to them.
+ * A key, or key prefix, of another record that an evidence file discloses. A state proof shows the neighbours of the
+ * queried keys, and the separators on the search path to them.
  *
- * @param key the key, or its beginning
- * @param whole whether it is a whole key
+ * @param key the key or its prefix
+ * @param whole whether {@code key} is a complete key
  */
 public record RevealedKey(byte[] key, boolean whole) {
-    /** Reads the label, or the beginning of a label, with which a position or a separator begins. */
+    /** Decodes the escaped key, or key prefix, at the start of a position or separator from a state proof. */
     static RevealedKey in(byte[] text) {
         ByteArrayOutputStream key = new ByteArrayOutputStream();
         int end = Math.min(text.length, StateTree.ESCAPED_MAX);
@@ -30,13 +30,19 @@ public record RevealedKey(byte[] key, boolean whole) {
         return new RevealedKey(key.toByteArray(), false);
     }
 
-    /** Those of some keys that say more than the selection and the other keys do, in their order. */
+    /**
+     * Returns, in key order, the disclosed keys that reveal something beyond the selection. Omits duplicates, and
+     * prefixes of the selection or of other disclosed keys.
+     */
     static List<RevealedKey> outside(EvidenceSelection selection, List<RevealedKey> shown) {
         return distinct(
                 shown.stream().filter(each -> !selection.range().contains(each.key) && !each.mayBe(selection.key())));
     }
 
-    /** The same for a selection of single keys. */
+    /**
+     * Returns, in key order, the disclosed keys that reveal something beyond the selected keys. Omits duplicates, and
+     * prefixes of selected or other disclosed keys.
+     */
     static List<RevealedKey> outside(NavigableSet<byte[]> selected, List<RevealedKey> shown) {
         return distinct(shown.stream()
                 .filter(each -> Stream.ofNullable(selected.ceiling(each.key)).noneMatch(each::mayBe)));

@@ -16,35 +16,41 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * A page that is one file, so that it works without a server. Its policy allows exactly its own script and style, by
- * their hashes, and no connection. The file contains that policy.
+ * An HTML page with its script and style inlined, so that it works as one file without a server. Its embedded
+ * Content-Security-Policy allows only that script and style, by their hashes, and no network connections.
  *
- * @param html the page
- * @param policy its Content-Security-Policy
+ * @param html the complete page
+ * @param policy the page's Content-Security-Policy
  */
 public record SelfContainedPage(String html, String policy) {
-    /** Where the resources of this package are. */
+    /** The class path directory of this package's resources. */
     public static final String OWN = "/io/blockdb/evidence/";
 
     private static final String HEAD = "<!-- head -->";
 
-    /** What stands before the path of any other module of the JavaScript client. */
+    /** The import prefix for modules of the JavaScript client that are not in {@link #NAMED}. */
     private static final String CLIENT = "blockdb/src/";
 
-    /** The modules that a script may import by name. */
+    /** Maps the bare module names that a script may import to their resource paths. */
     private static final Map<String, String> NAMED = Map.of(
             "lit-html", OWN + "lit/lit-html.js",
             "blockdb/verifier", OWN + "client/verifier/index.js",
             "blockdb/report", OWN + "report.js");
 
-    /** A list of imports or exports. A minified module has it at the end of a line. */
+    /**
+     * Matches an import or export statement with a list of names. It may also follow a semicolon or a brace, as at the
+     * end of a minified module.
+     */
     private static final Pattern LIST =
             Pattern.compile("(?m)(?:^|(?<=[;}]))(import|export) ?\\{([^}]*)\\}(?: from \"([^\"]+)\")?;");
 
     private static final Pattern DECLARATION =
             Pattern.compile("(?m)^export ((?:async )?(?:function|class|const) (\\w+))");
 
-    /** Joins resources, which are named by their absolute paths. The style and the script replace a comment "head". */
+    /**
+     * Builds a page from class path resources, given by their absolute paths. The styles, and the module bundled with
+     * its imports, replace the template's HTML comment "head".
+     */
     public static SelfContainedPage of(String template, List<String> styles, String module) {
         String style = styles.stream().map(SelfContainedPage::text).collect(Collectors.joining("\n"));
         StringBuilder script = new StringBuilder("\n");
@@ -61,9 +67,10 @@ public record SelfContainedPage(String html, String policy) {
     }
 
     /**
-     * Appends a module after those that it imports. Each becomes a function that returns its exports.
+     * Appends a JavaScript module to the script, after the modules that it imports. Each module becomes an immediately
+     * invoked function that returns its exports.
      *
-     * @return the name of the constant with its exports
+     * @return the name of the constant that holds the module's exports
      */
     private static String join(String path, Map<String, String> joined, StringBuilder script) {
         String known = joined.get(path);
@@ -96,14 +103,17 @@ public record SelfContainedPage(String html, String policy) {
         return name;
     }
 
-    /** The resource that the module at a path imports. */
+    /** Resolves the import specifier {@code from} in the module at {@code path} to a resource path. */
     private static String resolve(String path, String from) {
         return from.startsWith(CLIENT)
                 ? OWN + "client/" + from.substring(CLIENT.length())
                 : NAMED.getOrDefault(from, URI.create(path).resolve(from).getPath());
     }
 
-    /** A checkout on Windows may have other line ends, which a browser does not hash. */
+    /**
+     * Reads a resource, and normalises its line ends to LF. A Windows checkout may have CRLF, which a browser converts
+     * before it computes the policy's hashes.
+     */
     private static String text(String path) {
         try (InputStream in = SelfContainedPage.class.getResourceAsStream(path)) {
             if (in == null) {

@@ -25,18 +25,22 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides the four claims of a valid evidence file, as docs/internals/verdict.md specifies. Every display prints this
- * result, and adds no judgement of its own. A claim is open until evidence establishes it.
+ * Rates the four {@link Claim}s of a valid evidence file as proved, signed or open, as docs/internals/verdict.md
+ * specifies. A claim is open until evidence establishes it. Every display prints this result, and adds no judgement of
+ * its own.
  *
  * <p>Immutable.
  */
 public final class Verdict {
-    /** What no file proves. A display says it once, at its end. */
+    /** The disclaimer about what no evidence file proves. A display prints it once, at the end. */
     public static final String LIMITS =
             "The names of authors, the work of filters and the date of the file are the server's word."
                     + " The file says nothing about later writes, and its shards may show different moments.";
 
-    /** The fourth claim depends on what the reader brings, so it is no part of the file's mark. */
+    /**
+     * The claims that determine the file's overall {@link Mark}. Not rewritten is excluded, because it depends on the
+     * reader's own checkpoint or witnesses.
+     */
     private static final List<Claim> OF_THE_FILE = List.of(Claim.GENUINE, Claim.COMPLETE, Claim.RECORDED);
 
     private final Evidence evidence;
@@ -45,13 +49,13 @@ public final class Verdict {
     private final String subject;
     private final Map<Claim, Finding> findings = new EnumMap<>(Claim.class);
 
-    /** The first three claims in one word. */
+    /** The overall rating of the claims Genuine, Complete and Recorded, with which the headline begins. */
     public enum Mark {
-        /** Each has its best word. */
+        /** The check mark: each of the three claims has its strongest possible rating. */
         TICK("✓"),
-        /** None is open. */
+        /** No claim is open, but one that could be proved is only signed. */
         SIGNED("Signed:"),
-        /** Only the format leaves one open. */
+        /** A claim is open only because the file's format predates recording gaps. */
         OLD("Valid, but its format does not tell of breaks:"),
         OPEN("Open:");
 
@@ -62,12 +66,15 @@ public final class Verdict {
         }
     }
 
-    /** The reasons of one claim, with their texts. */
+    /**
+     * The reasons for one claim's rating, with their texts. <i>Grounds</i> support the claim, and <i>limits</i> cap its
+     * rating.
+     */
     private static final class Finding {
         private final Map<Reason, String> grounds = new LinkedHashMap<>();
         private final Map<Reason, String> limits = new LinkedHashMap<>();
 
-        /** Only this gives the claim a better word than open. */
+        /** Adds a reason that supports the claim. A claim without such a ground stays open. */
         void establish(Reason reason, Object... details) {
             grounds.put(reason, reason.text(details));
         }
@@ -86,8 +93,8 @@ public final class Verdict {
         }
 
         /**
-         * Every reason that limits the claim is shown.
-         * A reason in its favour that a limit has overruled would read like an assurance.
+         * Returns the reasons to display: all limits, and the grounds that match the final rating. A stronger ground
+         * that a limit has overruled would read like an assurance.
          */
         Map<Reason, String> shown() {
             Map<Reason, String> shown = new LinkedHashMap<>(grounds);
@@ -109,10 +116,10 @@ public final class Verdict {
     }
 
     /**
-     * Decides.
+     * Computes the verdict of a checked evidence file.
      *
-     * @param covered for each ledger, the size of a checkpoint that the reader has kept, or that required witnesses
-     *     have signed. The caller has checked that it belongs to the file's history
+     * @param covered for each ledger, the block count of a checkpoint that the reader has kept, or that the required
+     *     witnesses have cosigned. The caller must have checked that it is consistent with the file's history
      */
     public static Verdict of(Evidence evidence, Map<LedgerId, Long> covered) throws IOException {
         return new Verdict(evidence, covered);
@@ -186,7 +193,8 @@ public final class Verdict {
             if (breaks.isEmpty()) {
                 finding.establish(Reason.UNBROKEN, origin(recording.source()), date(until()));
             } else {
-                // A break must not hide that even the rest is only the application's word.
+                // For an outbox, name the source as well: even outside the gaps, the file has only what the application
+                // reported.
                 finding.limit(
                         Reason.BREAK,
                         recording.source() == Recording.Source.OUTBOX ? origin(recording.source()) : "",
@@ -216,7 +224,8 @@ public final class Verdict {
         ToLongFunction<Checkpoint> kept =
                 head -> covered.getOrDefault(head.origin().ledgerId(), 0L);
         if (!allNeedLessThan(Checkpoint::treeSize)) {
-            // The reader's checkpoint was compared with that of the part, and so says nothing about a later root.
+            // The part relies on a block beyond its own checkpoint. The reader's checkpoint was compared only with that
+            // one, so it cannot vouch for the block.
             finding.limit(Reason.LATE_ROOT);
         } else if (allNeedLessThan(kept)) {
             finding.establish(Reason.CHECKPOINT, cut(Coverage::needed), distance(kept));
@@ -227,9 +236,9 @@ public final class Verdict {
     }
 
     /**
-     * How far the reader's checkpoints lie beyond the answer. An unaltered old copy agrees with every later checkpoint,
-     * so this must be said. It is not measured from the file's own checkpoint, which may be new although the answer
-     * ends long before.
+     * Returns the text that says how many blocks the reader's checkpoints extend beyond the result, or the empty string
+     * if none. An unaltered old copy is consistent with every later checkpoint, so this distance reveals its age. It is
+     * measured from the end of the result, because the file's own checkpoint may be much newer.
      */
     private String distance(ToLongFunction<Checkpoint> kept) {
         long blocks = evidence.parts().stream()
@@ -242,7 +251,7 @@ public final class Verdict {
                         + " beyond the file, which says nothing about writes after block " + lastBlocks();
     }
 
-    /** The last block of each ledger that the claim Complete covers. */
+    /** Returns the height of the last block in each ledger that the claim Complete covers. */
     private Cut lastBlocks() {
         return cut(coverage -> coverage.end() - 1);
     }
@@ -267,7 +276,10 @@ public final class Verdict {
         }
     }
 
-    /** The ids of the keys that have sealed a part, and have ended in some way. */
+    /**
+     * Returns the comma-separated ids of the retired keys that sealed a part and whose retirement matches the
+     * predicate. Empty if there are none.
+     */
     private String sealers(Predicate<KeyEnd> ended) {
         return evidence.parts().stream()
                 .filter(part -> part.keyEnd() != null && ended.test(part.keyEnd()))
@@ -312,29 +324,40 @@ public final class Verdict {
                 : Mark.OPEN;
     }
 
-    /** The time after which the claims hold; null if they hold from the beginning. */
+    /**
+     * Returns the time after which the claims hold, in microseconds since the Unix epoch, or null if they hold from the
+     * beginning.
+     */
     public @Nullable Long from() {
         return dates.from();
     }
 
-    /** The time up to which the claims hold; 0 if the file shows none. */
+    /**
+     * Returns the time up to which the claims hold, in microseconds since the Unix epoch, or 0 if the file shows none.
+     */
     public long until() {
         return dates.until();
     }
 
-    /** The mark, the table, the dates and the answer. The table's name may have any characters. */
+    /**
+     * Returns the verdict's first line: the overall mark, the table, the dates and a summary of the result. The table's
+     * name is not escaped.
+     */
     public String headline() {
         return mark().prefix + " " + subject;
     }
 
-    /** One indented line for each claim. */
+    /** Returns one indented line for each claim, with its name, rating and reasons. */
     public List<String> lines() {
         return Stream.of(Claim.values())
                 .map(claim -> "  %-15s%-8s%s".formatted(claim.title(), word(claim), text(claim)))
                 .toList();
     }
 
-    /** The words of the JSON field {@code unproved}. A script that knows only these must notice a break too. */
+    /**
+     * Returns the values of the JSON field {@code unproved}. A recording gap also yields {@code complete}, so that a
+     * script which reads only this field notices the gap.
+     */
     public List<String> unproved() {
         List<String> words = new ArrayList<>();
         if (evidence.unlinked()
@@ -351,7 +374,7 @@ public final class Verdict {
         return words;
     }
 
-    /** The claims as a JSON object. */
+    /** Returns the claims as a JSON object, each with its rating, reasons and text. */
     public String claimsJson() throws IOException {
         return EvidenceLineBuffer.object(json -> {
             for (Claim claim : Claim.values()) {

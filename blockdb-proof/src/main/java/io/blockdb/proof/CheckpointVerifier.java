@@ -208,7 +208,8 @@ public final class CheckpointVerifier {
     }
 
     /**
-     * Checks that enough signers have signed, and that no signature of a known key is invalid.
+     * Checks that at least the threshold number of signers have signed the checkpoint, and that no signature of a
+     * trusted key is invalid.
      *
      * @throws ProofException if the checkpoint is not valid
      */

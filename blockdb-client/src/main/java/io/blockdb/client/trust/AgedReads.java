@@ -14,23 +14,25 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Proved gets that accept a state of some age. Now and then one of them reads the present. The others demand a state
- * that is at least as new as that one, so they need no new signature. This machine measures the age, not the server.
+ * Proved gets with bounded staleness. Periodically, one get reads the current state and records its block count. Within
+ * the permitted age, the other gets accept any state with at least that many blocks, so the server need not sign anew.
+ * The age is measured by this machine's monotonic clock, not by the server.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class AgedReads {
     private final TrustedDatabase trusted;
-    private final Map<Part, Present> newest = new ConcurrentHashMap<>();
+    private final Map<Part, Present> latestFreshReads = new ConcurrentHashMap<>();
 
-    /** The part of a table that one ledger holds. */
+    /** Identifies the portion of a table that one ledger holds. */
     private record Part(TableName table, LedgerId ledger) {}
 
     /**
-     * A read of the present.
+     * The result of the latest get that read the current state.
      *
-     * @param begun {@link System#nanoTime} before its request
-     * @param renewed whether a call has begun to replace it
+     * @param begun the value of {@link System#nanoTime} before its request was sent
+     * @param blocks the block count of the state that it proved
+     * @param renewed whether another get has started to refresh this result
      */
     private record Present(long begun, long blocks, AtomicBoolean renewed) {}
 
@@ -38,22 +40,33 @@ public final class AgedReads {
         this.trusted = trusted;
     }
 
-    /** @param now decides what has expired */
+    /**
+     * Returns the proved newest revision of a key, or empty if the key is absent.
+     *
+     * @param age the maximum permitted staleness of the result
+     * @param now the time at which expiry is evaluated
+     */
     public Optional<ProvedRevision> get(TableName table, byte[] key, Duration age, Instant now) {
         long begun = System.nanoTime();
         long nanos = TimeUnit.NANOSECONDS.convert(age);
         StateQuestion question = StateQuestion.key(table, key);
         Part part = new Part(table, trusted.ledgerOf(table, key));
-        Present known = newest.get(part);
-        // One call renews the state after half of the age, so that the others go on meanwhile.
-        boolean aged = known != null
+        Present known = latestFreshReads.get(part);
+        // After half of the permitted age, one call refreshes the state, while the others keep using the cached block
+        // count.
+        boolean acceptsStale = known != null
                 && begun - known.begun < nanos
                 && (begun - known.begun < nanos / 2 || known.renewed.getAndSet(true));
         StateRead read = new StateRead(
-                trusted, known != null && aged ? question.atLeast(known.blocks) : question, AsOf.NOW, now, null, aged);
+                trusted,
+                known != null && acceptsStale ? question.atLeast(known.blocks) : question,
+                AsOf.NOW,
+                now,
+                null,
+                acceptsStale);
         long blocks = read.verdict().heights().getOrDefault(part.ledger, -1L) + 1;
-        if (!aged) {
-            newest.merge(
+        if (!acceptsStale) {
+            latestFreshReads.merge(
                     part,
                     new Present(begun, blocks, new AtomicBoolean()),
                     (one, other) -> one.begun - other.begun > 0 ? one : other);

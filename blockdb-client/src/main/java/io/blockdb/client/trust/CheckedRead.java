@@ -21,10 +21,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What verified and proved reads share: which revisions are rows, why a value is missing, and the verdict. A read that
- * has failed stays failed.
+ * The base class of verified and proved reads. It fetches lazily, turns checked revisions into result rows, establishes
+ * whether a missing value was erased or withheld, and builds the verdict. A failure is sticky: every later attempt to
+ * read rethrows it.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public abstract sealed class CheckedRead implements Answer permits ReceiptRead, StateRead {
     final TrustedDatabase trusted;
@@ -42,7 +43,11 @@ public abstract sealed class CheckedRead implements Answer permits ReceiptRead, 
     private boolean ended;
     private @Nullable RuntimeException failure;
 
-    /** @param now decides what has expired */
+    /**
+     * Creates a read that has not fetched any rows yet.
+     *
+     * @param now the time at which expiry is evaluated
+     */
     CheckedRead(TrustedDatabase trusted, StateQuestion question, Instant now) {
         this.trusted = trusted;
         this.question = question;
@@ -55,7 +60,7 @@ public abstract sealed class CheckedRead implements Answer permits ReceiptRead, 
         return ChronoUnit.MICROS.between(Instant.EPOCH, time);
     }
 
-    /** Whether leaf data that was checked has a salt. */
+    /** Returns whether an entry has a salt, and so is erasable. The leaf data must already be verified. */
     static boolean isSalted(byte[] leaf) {
         return leaf(leaf).saltLength() > 0;
     }
@@ -69,15 +74,17 @@ public abstract sealed class CheckedRead implements Answer permits ReceiptRead, 
     }
 
     /**
-     * Fetches and checks a part of the answer, and hands its revisions to {@link #add}. Returns whether more follows.
+     * Fetches and checks the next portion of the result, and passes its revisions to {@link #add}. Returns whether more
+     * may follow.
      */
     abstract boolean fetch();
 
-    /** The evidence that was checked last, for an exception. */
+    /** Returns the JSON of the most recently checked proof, to attach to an exception. Empty if there is none yet. */
     public abstract String evidence();
 
     /**
-     * Takes a checked revision.
+     * Adds a checked revision to the result, unless it is a delete or has expired and such rows are not requested. If
+     * its value is missing, looks for the receipt of an erasure.
      *
      * @param salted whether the entry has a salt. Without one, its value cannot have been erased
      */
@@ -108,18 +115,26 @@ public abstract sealed class CheckedRead implements Answer permits ReceiptRead, 
         rows.add(row);
     }
 
-    /** Tells a listener, at most once, that this read of a past moment leaves out a record that has expired. */
+    /**
+     * Registers a listener that is warned, at most once, if this historical read omits a record that has expired since
+     * the requested point in time. A read of the current state never warns.
+     */
     public final void onExpiredSince(AsOf asked, Consumer<String> listener) {
         expiryListener = asked.equals(AsOf.NOW) && question.at().isEmpty() ? null : listener;
         timeRead = asked.time();
     }
 
-    /** Runs an action once the first part of the answer is checked, and never for a read that fails before. */
+    /**
+     * Registers an action to run once, after the first fetch has succeeded. It never runs if the read fails earlier.
+     */
     public final void afterFirstFetch(Runnable action) {
         afterFirstFetch = action;
     }
 
-    /** A height has no proved time, so the record may also have expired before it. */
+    /**
+     * Warns the expiry listener if the omitted revision was still live at the requested time. A read at a height has no
+     * proved time, so any expired record causes a conditional warning.
+     */
     private void noteIfExpiredSince(ProvedRevision absent) {
         if (expiryListener != null && absent.existsAt(timeRead == null ? 0 : micros(timeRead))) {
             expiryListener.accept(
@@ -130,7 +145,7 @@ public abstract sealed class CheckedRead implements Answer permits ReceiptRead, 
         }
     }
 
-    /** Makes rows of deleted and expired keys too. */
+    /** Includes deleted and expired keys in the result rows, and returns this read. */
     final Answer withAbsent() {
         withAbsent = true;
         return this;
@@ -160,9 +175,10 @@ public abstract sealed class CheckedRead implements Answer permits ReceiptRead, 
     }
 
     /**
-     * Fetches the beginning of the answer.
+     * Fetches up to the first row, so that failures surface before the caller iterates. Returns this read.
      *
-     * @throws UnprovedException also if the question is about one value, and that is withheld
+     * @throws UnprovedException if a proof is invalid, or if the query is for one key and the server withholds its
+     *     value
      */
     public final Answer begin() {
         if (first().filter(row -> row.state() == ProvedRevision.State.WITHHELD).isPresent()
@@ -172,7 +188,10 @@ public abstract sealed class CheckedRead implements Answer permits ReceiptRead, 
         return this;
     }
 
-    /** The revision that was checked last, also if it is no row. It tells why a key is absent. */
+    /**
+     * Returns the most recently checked revision, or null if there is none. It may be a delete or an expired entry that
+     * is not a row, which explains why a key is absent.
+     */
     public final @Nullable ProvedRevision last() {
         return last;
     }

@@ -41,10 +41,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Derives the changes between two moments from receipts. The source's list, or a proof of state, says which ones to
- * fetch.
+ * A verified or proved diff: it derives the changes of records between two points in time from their receipts. In a
+ * verified diff, the server's untrusted list of changes determines which receipts to fetch. In a proved diff, state
+ * proofs determine them.
  *
- * <p>Threading: one thread; used once.
+ * <p>Threading: not thread-safe. An instance is used once.
  */
 public final class DiffRead {
     private final TrustedDatabase trusted;
@@ -52,25 +53,33 @@ public final class DiffRead {
     private final ChangeFilter conditions;
     private final Findings findings;
     private final Instant now;
+    /**
+     * Which fields of the {@code where} condition could not be compared in some values. These are not recording gaps.
+     */
     private DiffTotals gaps = DiffTotals.NONE;
 
-    /** Null if the period begins before the first block. */
+    /** The snapshot at the start of the period. Null if the period begins before the first block. */
     private final @Nullable ReadMoment from;
 
     private final ReadMoment to;
     private final long fromTime;
     private final long toTime;
 
-    /** Whether one of the two times is the source's word. */
-    private boolean timeClaimed;
-
-    /** Whether a principal has written an entry of the period that matches none of the query's authors. */
-    private boolean passedOverPrincipal;
+    /**
+     * Whether {@link #fromTime} or {@link #toTime} is only asserted by the server, without a block header to prove it.
+     */
+    private boolean timeUnproved;
 
     /**
-     * Finds and checks the two moments.
+     * Whether the period has an entry by a principal that matches none of the query's authors. If the query gives an
+     * author by name, that principal might be the one meant.
+     */
+    private boolean skippedOtherPrincipal;
+
+    /**
+     * Resolves and checks the two points in time.
      *
-     * @param first null for before the first entry
+     * @param first the start of the period; null to start before the first entry
      * @throws IllegalArgumentException if the period ends before it begins
      */
     public DiffRead(TrustedDatabase trusted, @Nullable AsOf first, AsOf last, DiffQuery query, Instant now) {
@@ -94,19 +103,22 @@ public final class DiffRead {
         this.toTime = timeOf(last, to);
     }
 
-    private ReadMoment moment(AsOf asked) {
+    private ReadMoment moment(AsOf requested) {
         ReadMoment moment =
-                new ReadMoment(trusted, StateQuestion.prefix(query.table(), new byte[0]), asked, findings, true);
+                new ReadMoment(trusted, StateQuestion.prefix(query.table(), new byte[0]), requested, findings, true);
         Cut unused = moment.cut();
         return moment;
     }
 
-    /** The source may say that the database is younger than a time. Each entry then shows whether it is. */
-    private @Nullable ReadMoment unlessBeforeDatabase(AsOf asked) {
+    /**
+     * Resolves the start of the period, or returns null if the server reports that the time precedes the database's
+     * first block. That report is not trusted: each entry's own timestamp is later compared with the start time.
+     */
+    private @Nullable ReadMoment unlessBeforeDatabase(AsOf requested) {
         try {
-            return moment(asked);
+            return moment(requested);
         } catch (RefusedException | NoSuchMomentException e) {
-            Instant time = asked.time();
+            Instant time = requested.time();
             if (time == null
                     || time.isAfter(now)
                     || (e instanceof RefusedException refused && !refused.isMissingMoment())) {
@@ -116,17 +128,20 @@ public final class DiffRead {
         }
     }
 
-    private long timeOf(AsOf asked, @Nullable ReadMoment moment) {
-        if (moment == null || asked.heights().isEmpty()) {
-            return CheckedRead.micros(Objects.requireNonNullElse(asked.time(), now));
+    private long timeOf(AsOf requested, @Nullable ReadMoment moment) {
+        if (moment == null || requested.heights().isEmpty()) {
+            return CheckedRead.micros(Objects.requireNonNullElse(requested.time(), now));
         }
         Long shown = moment.timestamp();
         if (shown != null) {
             return shown;
         }
-        timeClaimed = true;
+        timeUnproved = true;
         DiffQuery nothing = DiffQuery.of(query.table()).range(KeyRange.between(null, new byte[1]));
-        return trusted.source().diff(asked.point(), asked.point(), nothing).to().time();
+        return trusted.source()
+                .diff(requested.point(), requested.point(), nothing)
+                .to()
+                .time();
     }
 
     private long heightBefore(LedgerId ledger) {
@@ -137,8 +152,11 @@ public final class DiffRead {
         return from == null ? entry.timestamp() <= fromTime : from.includes(entry);
     }
 
-    /** Returns the gaps that the source reports. */
-    private DiffTotals hints(DiffQuery asked, Consumer<RecordChange> hints) {
+    /**
+     * Pages through the server's unverified list of changes, checks its key range and order, and passes each change to
+     * the consumer. Returns the totals that the server reports, which include the fields that it could not compare.
+     */
+    private DiffTotals hints(DiffQuery request, Consumer<RecordChange> hints) {
         DiffTotals reported = DiffTotals.NONE;
         ReadPoint start = from == null ? null : ReadPoint.NOW.dated(from.cut(), Math.max(0, fromTime));
         byte[] next = null;
@@ -148,9 +166,9 @@ public final class DiffRead {
                     .diff(
                             start,
                             ReadPoint.NOW.dated(to.cut(), toTime),
-                            asked.keysOnly().after(next));
-            result.names().forEach(this::refuseName);
-            result.notes().leftOut().forEach(DiffRead::refuseLeftOut);
+                            request.keysOnly().after(next));
+            result.names().forEach(this::rejectAuthorName);
+            result.notes().leftOut().forEach(DiffRead::rejectOmittedEntries);
             DiffPage page = result.page();
             for (RecordChange hint : page.changes()) {
                 if (!query.range().contains(hint.key()) || Arrays.compareUnsigned(hint.key(), previous) <= 0) {
@@ -165,8 +183,11 @@ public final class DiffRead {
         return reported;
     }
 
-    /** No receipt has a name, so the list would be empty. */
-    private void refuseName(String author, String name) {
+    /**
+     * Rejects a query that gives an author by name instead of by id. Receipts contain only ids, so no verified entry
+     * could match.
+     */
+    private void rejectAuthorName(String author, String name) {
         Author parts = Author.parse(author);
         String id = parts.principal();
         if (query.authors().stream()
@@ -177,8 +198,11 @@ public final class DiffRead {
         }
     }
 
-    /** A verdict has no place for a warning, and would clear a user who may have made more changes. */
-    private static void refuseLeftOut(String warning) {
+    /**
+     * Rejects a diff that omits entries attributed to several users or references. A verdict cannot carry that warning,
+     * and would wrongly suggest that the user made no other changes.
+     */
+    private static void rejectOmittedEntries(String warning) {
         throw new IllegalArgumentException("a verified list for this author could lack changes.  " + warning);
     }
 
@@ -186,7 +210,10 @@ public final class DiffRead {
         return UnprovedException.of("the server lists the key " + KeyText.of(key) + ", but " + problem, "", null);
     }
 
-    /** Hands on the records that the source lists. */
+    /**
+     * Runs a verified diff: checks each change that the server lists against receipts, and passes it to the consumer.
+     * The list is not proved to be complete.
+     */
     public Verdict verified(Consumer<RecordChange> changes) {
         findings.leavesOpen(Caveat.NEWEST);
         findings.leavesOpen(Caveat.COMPLETENESS);
@@ -207,12 +234,15 @@ public final class DiffRead {
         return findings.verdict();
     }
 
-    /** After the read, what the conditions could not compare. Only {@link #proved} counts that itself. */
+    /**
+     * Returns, after the read, which fields of the {@code where} condition could not be compared. {@link #proved}
+     * computes this itself, whereas {@link #verified} relies on the server.
+     */
     public DiffTotals gaps() {
         return gaps;
     }
 
-    /** The value of a revision, from its receipt. */
+    /** Fetches and checks the receipt of one revision, and returns its value. */
     public RecordChange.Value value(byte[] key, long sequence) {
         return revision(key, sequence).value();
     }
@@ -233,14 +263,16 @@ public final class DiffRead {
     }
 
     /**
-     * Hands on all records. The proved list of the second moment has the newest revision of each key, also of a deleted
-     * one.
+     * Runs a proved diff, and passes every changed record to the consumer. It scans the proved state at the end of the
+     * period, which has the newest revision of every key, including deleted ones. For each key that may have changed,
+     * it then reads the proved history.
      */
     public Verdict proved(Consumer<RecordChange> changes) {
         findings.leavesOpen(Caveat.ERASURES);
         findings.demandTimes();
+        // Fetch the server's list only for its checks, which reject an author given by name and omitted entries.
         if (!query.authors().isEmpty()) {
-            hints(query, hint -> {}); // Only to refuse a name or left-out entries.
+            hints(query, hint -> {});
         }
         Set<byte[]> erased = new TreeSet<>(Arrays::compareUnsigned);
         hints(
@@ -257,13 +289,16 @@ public final class DiffRead {
             }
         });
         gaps = conditions.gaps();
-        if (passedOverPrincipal && query.authors().stream().anyMatch(DiffRead::mayNamePrincipal)) {
+        if (skippedOtherPrincipal && query.authors().stream().anyMatch(DiffRead::mayNamePrincipal)) {
             findings.leavesOpen(Caveat.AUTHOR);
         }
         return verdict();
     }
 
-    /** Only the source could say whether such a text is the name of a principal, and nobody signs that answer. */
+    /**
+     * Returns whether an author filter may be a principal's name rather than an id. Only the server could resolve a
+     * name, and its response is not signed.
+     */
     private static boolean mayNamePrincipal(String wanted) {
         String principal = wanted.split("/", 2)[0];
         return !principal.isEmpty() && !Principal.isId(principal);
@@ -272,7 +307,7 @@ public final class DiffRead {
     private void noteAuthor(@Nullable ProvedEntry entry) {
         if (entry != null && to.includes(entry) && !isBefore(entry)) {
             Author author = Author.parse(entry.author());
-            passedOverPrincipal |= Principal.isId(author.principal())
+            skippedOtherPrincipal |= Principal.isId(author.principal())
                     && query.authors().stream().noneMatch(author::matches);
         }
     }
@@ -291,15 +326,17 @@ public final class DiffRead {
     }
 
     private void noteExpiry(long expiresAt) {
-        if (expiresAt != 0 && timeClaimed) {
+        if (expiresAt != 0 && timeUnproved) {
             findings.leavesOpen(Caveat.EXPIRY);
         }
     }
 
     /**
-     * What the receipts of some revisions show; null if that is no change that was asked for.
+     * Fetches the receipts of a key's revisions, and derives the record's change from them. Returns null if they show
+     * no change that matches the query.
      *
-     * @param withOlder whether those count that the first moment had already replaced
+     * @param withOlder whether to also read revisions that were already superseded at the start of the period, which
+     *     matter only if they were erased in it
      */
     private @Nullable RecordChange derive(byte[] key, NavigableSet<Long> sequences, boolean withOlder) {
         ChangeBuilder<ReceiptRevision> change = new ChangeBuilder<>(query, fromTime, toTime);
@@ -322,7 +359,7 @@ public final class DiffRead {
                 }
             }
             boolean listed = conditions.end(change);
-            Optional.ofNullable(change.warning()).ifPresent(DiffRead::refuseLeftOut);
+            Optional.ofNullable(change.warning()).ifPresent(DiffRead::rejectOmittedEntries);
             return listed ? change.build(key) : null;
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -369,13 +406,16 @@ public final class DiffRead {
             return entry.expiresAt();
         }
 
-        /** A withheld value must not hide a record. */
+        /**
+         * Evaluates the query's condition. A withheld value always matches, so that the server cannot hide a record by
+         * withholding it.
+         */
         @Override
         public boolean matches() {
             return (entry.value() == null && erasure == null) || conditions.matches(entry.key(), entry.value());
         }
 
-        /** The event does not keep the value in memory. */
+        /** Creates the event eagerly, so that the returned lambda does not retain this revision's value in memory. */
         @Override
         public ChangeBuilder.LazyEvent written(RecordChange.Kind kind) {
             RecordChange.Event event = new RecordChange.Event(kind, sequence(), entry.timestamp(), entry.author());

@@ -13,20 +13,25 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets a retired key count if the source proves that its checkpoint leads to the end of the key. An honest source has
- * that proof, so nothing passes without it.
+ * A policy for retired keys that fetches the consistency proof from a checkpoint to the tree at which its key was
+ * retired. An honest server can always supply that proof, so a checkpoint is rejected without it.
  *
- * <p>Threading: one thread; for one call.
+ * <p>Threading: not thread-safe. An instance serves one client call.
  */
 final class FetchedEnds implements RetiredKeyPolicy {
     private final UntrustedEvidenceSource source;
-    private final Function<LedgerId, @Nullable LedgerId> names;
+    private final Function<LedgerId, @Nullable LedgerId> ledgerParameter;
     private final Set<Checkpoint> proved = new HashSet<>();
 
-    /** @param names says what the source calls a ledger */
-    FetchedEnds(UntrustedEvidenceSource source, Function<LedgerId, @Nullable LedgerId> names) {
+    /**
+     * Creates a policy that fetches the proofs from {@code source}.
+     *
+     * @param ledgerParameter maps a ledger id to the ledger argument of a request, which is null for the only ledger or
+     *     shard 0
+     */
+    FetchedEnds(UntrustedEvidenceSource source, Function<LedgerId, @Nullable LedgerId> ledgerParameter) {
         this.source = source;
-        this.names = names;
+        this.ledgerParameter = ledgerParameter;
     }
 
     @Override
@@ -36,9 +41,10 @@ final class FetchedEnds implements RetiredKeyPolicy {
         }
         GrowthProof growth;
         try {
-            growth = source.growth(names.apply(checkpoint.origin().ledgerId()), checkpoint.treeSize(), end.size());
+            growth = source.growth(
+                    ledgerParameter.apply(checkpoint.origin().ledgerId()), checkpoint.treeSize(), end.size());
         } catch (RefusedException e) {
-            // Only these say that the ledger lacks the blocks.
+            // Only status 400 or 404 means that the ledger lacks these blocks. Any other rejection is propagated.
             if (e.status() != 400 && e.status() != 404) {
                 throw e;
             }

@@ -15,9 +15,10 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Collects the verdict of one call.
+ * Accumulates the {@link Verdict} of one verified or proved call: the keys that signed its proofs, the heights that it
+ * covers, and what remains unproved.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class Findings {
     private final TrustedDatabase trusted;
@@ -31,17 +32,17 @@ final class Findings {
         this.keys = new LinkedHashSet<>(trusted.layoutSigners());
     }
 
-    /** The result rests on a checkpoint that was checked. */
+    /** Records the signers of a verified checkpoint on which the result depends. */
     void restsOn(Checkpoint checkpoint) {
         keys.addAll(trusted.signers(checkpoint));
     }
 
-    /** The result is about a ledger up to a block. */
+    /** Records that the result covers a ledger up to and including the block at {@code height}. */
     void reaches(LedgerId ledger, long height) {
         heights.merge(ledger, height, Math::max);
     }
 
-    /** The result rests on that of another read. */
+    /** Adds the signers and caveats of another read on which this result depends. */
     void include(Verdict other) {
         keys.addAll(other.keys());
         unproved.addAll(other.unproved());
@@ -52,7 +53,10 @@ final class Findings {
         checkTimes();
     }
 
-    /** The caller has asked for a proof. So a time that is only the source's word is an error, and no caveat. */
+    /**
+     * Makes an unproved block time an error instead of a caveat, as proved reads require. Throws at once if such a
+     * caveat is already recorded.
+     */
     void demandTimes() {
         demandsTimes = true;
         checkTimes();

@@ -37,14 +37,15 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The evidence of a server.
+ * Fetches proofs and listings from a server's HTTP API. It verifies nothing.
  *
- * @param cosigns whether to ask for the signatures of all members that hold a ledger
+ * @param cosigns whether to request the signatures of all members that hold a ledger, instead of only the responding
+ *     member's
  */
 public record HttpProofs(Sender sender, boolean cosigns) implements UntrustedEvidenceSource {
-    /** Sends calls, and reports their failures as the client's exceptions. */
+    /** Executes API calls, and reports their failures as the client's unchecked exceptions. */
     public interface Sender {
-        /** Sends a call, and waits for its result. */
+        /** Sends a call, and blocks until its result arrives. */
         <T> T call(ApiCall<T> call);
     }
 

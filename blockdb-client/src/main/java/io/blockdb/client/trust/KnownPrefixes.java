@@ -10,18 +10,19 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The trees that consistency proofs have shown to be prefixes of one newest tree. Answers overtake each other, so many
- * calls compare the same checkpoints. With this they need one proof between them.
+ * A cache of verified consistency proofs for one ledger: it holds the trees that are proved to be prefixes of the most
+ * recently verified tree. Responses to concurrent calls arrive out of order, so many calls compare the same
+ * checkpoints. With this cache they share one proof.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class KnownPrefixes {
     private static final int PREFIXES_MAX = 64;
 
-    /** No valid proof has more hashes. */
+    /** The maximum number of hashes in an offered proof. No valid consistency proof is longer. */
     private static final int PATH_MAX = 64;
 
-    /** A call waits this long for the proof that another one fetches. Then it fetches its own. */
+    /** How long a call waits for another call's fetch of a proof before it fetches its own. */
     private static final long WAIT_MILLIS = 100;
 
     private final ReentrantLock fetching = new ReentrantLock();
@@ -35,7 +36,10 @@ public final class KnownPrefixes {
         }
     }
 
-    /** Runs a comparison that may fetch a proof, if possible after those that run already. */
+    /**
+     * Runs a checkpoint comparison that may fetch a proof, after those already in progress, whose proofs it may then
+     * reuse. If the wait exceeds {@link #WAIT_MILLIS} or is interrupted, the comparison runs concurrently instead.
+     */
     public void inTurn(Runnable comparison) {
         boolean locked = false;
         try {
@@ -52,7 +56,10 @@ public final class KnownPrefixes {
         }
     }
 
-    /** Keeps a proof that came with an answer. It is checked when a comparison needs it. */
+    /**
+     * Caches an unverified consistency proof that came with a response. {@link #contains} verifies it when a comparison
+     * needs it.
+     */
     synchronized void offer(ConsistencyProof proof) {
         if (proof.path().size() <= PATH_MAX && !offered.contains(proof)) {
             offered.addFirst(proof);
@@ -62,7 +69,7 @@ public final class KnownPrefixes {
         }
     }
 
-    /** Whether it is proved that {@code newer} continues {@code older}. */
+    /** Returns whether a cached or offered proof shows that {@code newer} extends {@code older}. */
     public synchronized boolean contains(Checkpoint older, Checkpoint newer) {
         if (new Tree(newer).equals(newest) && prefixes.contains(new Tree(older))) {
             return true;
@@ -79,7 +86,10 @@ public final class KnownPrefixes {
         return false;
     }
 
-    /** Notes a proof that was checked. */
+    /**
+     * Records that {@code newer} extends {@code older}, which the caller has verified. Drops the cached prefixes unless
+     * one of the two is the cached newest tree.
+     */
     public synchronized void add(Checkpoint older, Checkpoint newer) {
         if (!new Tree(older).equals(newest) && !new Tree(newer).equals(newest)) {
             prefixes.clear();

@@ -8,9 +8,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The newest checked tail of each table in each ledger. A get names it, so the server sends only the later entries.
+ * Caches the newest verified tail of each table in each ledger: the table's entries since its latest state root. A
+ * proved get sends the tail's block range, so that the server returns only later entries.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class KnownTails {
     private static final int TAILS_MAX = 64;

@@ -19,10 +19,11 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * The revisions that late transactions add to a proved answer. Such a transaction is committed inside a cut of shards,
- * and writes its entries after it, so the pages of the cut lack them.
+ * Merges the writes of late transactions into the pages of a proved read. A transaction is <i>late</i> if it commits
+ * within a cross-shard snapshot, but writes entries in another shard after it. Those entries belong to the snapshot,
+ * although its state proofs lack them.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class LateRows {
     private static final Comparator<ProvedRevision> ORDER = Comparator.<ProvedRevision, byte[]>comparing(
@@ -30,15 +31,15 @@ public final class LateRows {
             .thenComparingLong(ProvedRevision::sequence);
 
     private final StateQuestion question;
-    private final Map<LedgerId, NavigableSet<ProvedRevision>> waiting = new HashMap<>();
+    private final Map<LedgerId, NavigableSet<ProvedRevision>> unmerged = new HashMap<>();
     private final Set<byte[]> keys = new TreeSet<>(Arrays::compareUnsigned);
 
-    /** No revisions yet. */
+    /** Creates an empty set of late revisions for a query. */
     public LateRows(StateQuestion question) {
         this.question = question;
     }
 
-    /** The keys that a question is about. */
+    /** Returns the range of keys that a query covers. */
     static KeyRange range(StateQuestion question) {
         byte[] key = question.key();
         return switch (question.kind()) {
@@ -59,25 +60,26 @@ public final class LateRows {
                 entry.height());
     }
 
-    /** Whether no late entry was added. */
+    /** Returns whether no late entry has been added. */
     public boolean isEmpty() {
         return keys.isEmpty();
     }
 
-    /** Whether the question is about an entry. */
+    /** Returns whether a late entry is in the query's table and key range. */
     public boolean asks(LateEntry entry) {
         return entry.leaf().isOf(question.table())
                 && range(question).contains(entry.leaf().key());
     }
 
     /**
-     * Takes a late entry, before the first page is merged.
+     * Adds a late entry. All late entries must be added before the first page is merged.
      *
-     * @param receipt what its receipt proves
-     * @throws ProofException if that is another entry
+     * @param receipt the result of verifying the entry's receipt, which supplies its value
+     * @throws ProofException if the receipt belongs to another entry
      */
     public void add(LateEntry entry, ProvedEntry receipt) throws ProofException {
-        // The bundle and the receipt may be under checkpoints that nobody has connected.
+        // Compare table and key as well as the sequence: the checkpoints of the bundle and the receipt may not be
+        // proved consistent.
         if (!receipt.checkpoint().origin().ledgerId().equals(entry.ledger())
                 || receipt.sequence() != entry.sequence()
                 || !entry.leaf().isOf(receipt.table())
@@ -87,13 +89,16 @@ public final class LateRows {
                     "expected the receipt of the late entry " + entry.sequence() + " of ledger " + entry.ledger());
         }
         keys.add(receipt.key());
-        waiting.computeIfAbsent(entry.ledger(), ledger -> new TreeSet<>(ORDER)).add(revision(receipt));
+        unmerged.computeIfAbsent(entry.ledger(), ledger -> new TreeSet<>(ORDER)).add(revision(receipt));
     }
 
-    /** The revisions of a page, with the late ones that belong there. Pages must come in their order. */
+    /**
+     * Returns a page's revisions with the late revisions merged in by key. Except in a history, a late revision
+     * replaces the page's revision of the same key. Each ledger's pages must be passed in order.
+     */
     public List<ProvedRevision> merge(ProvedState page) {
         NavigableSet<ProvedRevision> late =
-                waiting.get(page.checkpoint().origin().ledgerId());
+                unmerged.get(page.checkpoint().origin().ledgerId());
         if (late == null) {
             return page.revisions();
         }

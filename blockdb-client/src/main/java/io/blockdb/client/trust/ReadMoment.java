@@ -25,100 +25,121 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The moment of a read: the last block of each ledger, shown to exist and compared with the question.
+ * The point in time of a verified or proved read, resolved to the last block of each ledger. A signed checkpoint proves
+ * that each block exists, and the heights are checked against the requested time or snapshot.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class ReadMoment {
     private final TrustedDatabase trusted;
     private final StateQuestion question;
-    private final AsOf asked;
+    private final AsOf requested;
     private final Findings findings;
-    private final List<LedgerId> used;
+    private final List<LedgerId> queriedLedgers;
     private final Map<LedgerId, Long> heights = new LinkedHashMap<>();
 
-    /** What the source has proved of the moment; null if it was not asked, or is too old. */
-    private @Nullable ProvedMoment shown;
+    /**
+     * The server's verified proof of this point in time. Null if none was requested, or the server's release has no
+     * such proofs.
+     */
+    private @Nullable ProvedMoment provedMoment;
 
-    /** The ids of the late transactions; null if the server is too old to name them. */
+    /**
+     * The ids of the late transactions, which commit within the cross-shard snapshot but write after it. Null if the
+     * server's release cannot list them.
+     */
     private @Nullable List<String> lateIds = List.of();
 
-    /** Null until they are needed. */
+    /** The entries of the late transactions. Null until {@link #includes} first needs them. */
     private @Nullable List<ProvedMoment.LateEntry> lateEntries;
 
-    /** A transaction that is committed inside the cut, and its entries after the cut. */
+    /** A late transaction: it commits within the cross-shard snapshot, and has the given entries after it. */
     record Late(ProvedBundle bundle, List<ProvedMoment.LateEntry> entries) {}
 
     /**
-     * Finds and checks a moment.
+     * Resolves and checks a point in time.
      *
-     * @param cutOfPresent whether the present of several ledgers needs heights too
-     * @throws RefusedException if the server has no such moment
-     * @throws IllegalArgumentException if the heights do not fit the number of shards
+     * @param cutOfPresent whether a read of the current state across several ledgers must also be pinned to a
+     *     cross-shard snapshot
+     * @throws RefusedException if the server has no such point in time
+     * @throws IllegalArgumentException if the number of heights does not match the number of shards
      */
-    ReadMoment(TrustedDatabase trusted, StateQuestion question, AsOf asked, Findings findings, boolean cutOfPresent) {
+    ReadMoment(
+            TrustedDatabase trusted, StateQuestion question, AsOf requested, Findings findings, boolean cutOfPresent) {
         this.trusted = trusted;
         this.question = question;
-        this.asked = asked;
+        this.requested = requested;
         this.findings = findings;
-        this.used = trusted.ledgersOf(question);
-        int given = asked.heights().size();
+        this.queriedLedgers = trusted.ledgersOf(question);
+        int given = requested.heights().size();
         int shards = trusted.all().size();
-        if (given == 1 && used.size() == 1) {
-            require(used.get(0), asked.heights().get(0));
+        if (given == 1 && queriedLedgers.size() == 1) {
+            pinHeight(queriedLedgers.get(0), requested.heights().get(0));
         } else if (given > 0 && given != shards) {
             throw new IllegalArgumentException(
                     shards == 1
-                            ? "'" + asked
+                            ? "'" + requested
                                     + "' is a cross-shard snapshot (cut), but this database has only one ledger; give a height or a date like 2026-06-30"
                             : "each shard has its own blocks: give " + shards + " heights with dots between them, not '"
-                                    + asked + "'");
-        } else if (!asked.equals(AsOf.NOW) || (cutOfPresent && used.size() > 1)) {
-            ask();
+                                    + requested + "'");
+        } else if (!requested.equals(AsOf.NOW) || (cutOfPresent && queriedLedgers.size() > 1)) {
+            fetchProof();
         }
-        if (used.size() > 1) {
+        if (queriedLedgers.size() > 1) {
             findings.leavesOpen(Caveat.WHOLE_TRANSACTIONS);
         }
         heights.forEach((id, height) -> {
-            if (used.contains(id)) {
+            if (queriedLedgers.contains(id)) {
                 findings.reaches(id, height);
             }
         });
     }
 
-    /** The last block of each ledger; empty for the present without a cut. */
+    /**
+     * Returns the height of the snapshot's last block in each ledger. Empty for a read of the current state that is not
+     * pinned to a snapshot.
+     */
     Map<LedgerId, Long> heights() {
         return heights;
     }
 
-    /** The heights of all ledgers that are used, also for the present of one ledger. */
+    /**
+     * Returns the snapshot's heights in the ledgers that the query reads. Pins a read of the current state to the
+     * newest blocks first, if it is not pinned yet.
+     */
     Cut cut() {
         if (heights.isEmpty()) {
-            ask();
+            fetchProof();
         }
         if (heights.isEmpty()) {
             throw UnprovedException.of("the server cannot name its newest block: upgrade the server", "", null);
         }
-        return new Cut(used.stream().map(heights::get).toList());
+        return new Cut(queriedLedgers.stream().map(heights::get).toList());
     }
 
-    /** The time of the newest of its blocks; null unless the source shows their headers. */
+    /**
+     * Returns the latest timestamp among the snapshot's last blocks, in microseconds since the Unix epoch. Null unless
+     * the server has proved all their headers.
+     */
     @Nullable
     Long timestamp() {
-        if (shown == null && trusted.all().size() == 1) {
-            ask();
+        if (provedMoment == null && trusted.all().size() == 1) {
+            fetchProof();
         }
-        return shown == null || shown.ledgers().stream().anyMatch(ledger -> ledger.timestamp() == null)
+        return provedMoment == null || provedMoment.ledgers().stream().anyMatch(ledger -> ledger.timestamp() == null)
                 ? null
-                : Collections.max(shown.ledgers().stream()
+                : Collections.max(provedMoment.ledgers().stream()
                         .map(ProvedMoment.Ledger::timestamp)
                         .toList());
     }
 
-    /** Whether an entry with a receipt belongs to this state. */
+    /**
+     * Returns whether a verified entry belongs to this snapshot, either by its height and timestamp or as the entry of
+     * a late transaction.
+     */
     boolean includes(ProvedEntry entry) {
         LedgerId ledger = entry.checkpoint().origin().ledgerId();
-        Instant time = asked.time();
+        Instant time = requested.time();
         if (entry.height() <= heights.getOrDefault(ledger, Long.MAX_VALUE)) {
             return time == null || entry.timestamp() <= CheckedRead.micros(time);
         }
@@ -131,13 +152,13 @@ final class ReadMoment {
                 .anyMatch(each -> each.ledger().equals(ledger) && each.sequence() == entry.sequence());
     }
 
-    /** Whether a cut of shards comes without its late transactions. */
+    /** Returns whether this is a cross-shard snapshot from a server whose release cannot list the late transactions. */
     boolean lacksLateTransactions() {
         return lateIds == null;
     }
 
-    /** Fixes the height of a ledger, whose checkpoint must show that the block exists. */
-    private void require(LedgerId id, long height) {
+    /** Pins a ledger to a height, after checking against a signed checkpoint that the block exists. */
+    private void pinHeight(LedgerId id, long height) {
         Checkpoint checkpoint = trusted.newest(id, height + 1);
         if (checkpoint.treeSize() <= height) {
             throw RefusedException.missingMoment((trusted.all().size() > 1 ? "ledger " + id + " has" : "there is")
@@ -148,24 +169,26 @@ final class ReadMoment {
         heights.put(id, height);
     }
 
-    private void ask() {
+    private void fetchProof() {
         List<Long> floors = trusted.all().stream().map(trusted::floor).toList();
         try {
-            Optional<ProvedMoment> moment = trusted.cosignedIfNeeded(from ->
-                    Optional.ofNullable(from.moment(question.table(), asked)).map(proof -> checked(proof, floors)));
-            moment.ifPresentOrElse(this::accept, this::askOlderServer);
+            Optional<ProvedMoment> moment =
+                    trusted.cosignedIfNeeded(from -> Optional.ofNullable(from.moment(question.table(), requested))
+                            .map(proof -> checked(proof, floors)));
+            moment.ifPresentOrElse(this::accept, this::resolveOnOlderServer);
         } catch (RefusedException e) {
             if (!e.isMissingMoment()) {
                 throw e;
             }
-            // A ledger that has lost blocks is worse than a wrong question.
-            used.forEach(trusted::present);
+            // Check for a rollback or fork first. That is a more serious explanation than a request for a missing
+            // block.
+            queriedLedgers.forEach(trusted::present);
             throw e;
         }
     }
 
     private ProvedMoment checked(MomentProof proof, List<Long> floors) {
-        Instant time = asked.time();
+        Instant time = requested.time();
         ProvedMoment moment;
         try {
             moment = proof.verify(trusted.keys(), time == null ? null : CheckedRead.micros(time));
@@ -180,17 +203,18 @@ final class ReadMoment {
         }
         for (int shard = 0; shard < found.size(); shard++) {
             ProvedMoment.Ledger ledger = moment.ledgers().get(shard);
-            long blocks = asked.equals(AsOf.NOW)
+            long blocks = requested.equals(AsOf.NOW)
                     ? ledger.height() + 1
                     : ledger.checkpoint().treeSize();
             if (blocks < floors.get(shard)) {
-                // If the history was changed, that is the better message.
+                // If the ledger has forked, this throws the more informative conflict.
                 trusted.present(ledger.id());
                 throw TrustedDatabase.tooOld(ledger.id(), blocks, floors.get(shard), notes(proof));
             }
-            if (!asked.heights().isEmpty() && ledger.height() != asked.heights().get(shard)) {
+            if (!requested.heights().isEmpty()
+                    && ledger.height() != requested.heights().get(shard)) {
                 throw UnprovedException.of(
-                        "the cut " + asked + " was asked for, but the answer has block " + ledger.height()
+                        "the cut " + requested + " was asked for, but the answer has block " + ledger.height()
                                 + " for shard " + shard,
                         notes(proof),
                         null);
@@ -210,7 +234,7 @@ final class ReadMoment {
             trusted.trust(ledger.checkpoint());
             findings.restsOn(ledger.checkpoint());
             heights.put(ledger.id(), ledger.height());
-            if (asked.time() == null || !used.contains(ledger.id())) {
+            if (requested.time() == null || !queriedLedgers.contains(ledger.id())) {
                 continue;
             }
             if (!ledger.timeProved()) {
@@ -222,39 +246,42 @@ final class ReadMoment {
                 findings.leavesOpen(Caveat.SHARD_TIME);
             }
         }
-        shown = moment;
+        provedMoment = moment;
         lateIds = moment.late().stream().distinct().toList();
     }
 
-    /** A server of an older release names the heights of a time, without evidence. */
-    private void askOlderServer() {
-        if (asked.equals(AsOf.NOW)) {
+    /**
+     * Resolves the point in time on a server whose release has no proofs for it. The server's mapping from a time to
+     * heights is unproved, which the verdict records.
+     */
+    private void resolveOnOlderServer() {
+        if (requested.equals(AsOf.NOW)) {
             return;
         }
         List<LedgerId> all = trusted.all();
-        List<Long> named = asked.heights();
-        if (asked.time() != null) {
+        List<Long> named = requested.heights();
+        if (requested.time() != null) {
             findings.leavesOpen(Caveat.TIME);
             try {
                 named = trusted.source()
-                        .scan(null, question.table(), KeyRange.all(), asked, null, 1)
+                        .scan(null, question.table(), KeyRange.all(), requested, null, 1)
                         .heights();
             } catch (RefusedException e) {
                 throw e.error().equals("NotFound")
-                        ? RefusedException.missingMoment("there is no state at " + asked)
+                        ? RefusedException.missingMoment("there is no state at " + requested)
                         : e;
             }
         }
         if (named.size() != all.size() || named.stream().anyMatch(height -> height < 0)) {
-            throw UnprovedException.of("the server names no block of each ledger for " + asked, "", null);
+            throw UnprovedException.of("the server names no block of each ledger for " + requested, "", null);
         }
         for (int shard = 0; shard < all.size(); shard++) {
-            require(all.get(shard), named.get(shard));
+            pinHeight(all.get(shard), named.get(shard));
         }
         lateIds = all.size() > 1 ? null : List.of();
     }
 
-    /** Fetches and checks the bundles of the late transactions. */
+    /** Fetches and checks the bundles of the late transactions, which commit within the snapshot but write after it. */
     List<Late> late() {
         List<Late> all = new ArrayList<>();
         for (String id : lateIds == null ? List.<String>of() : lateIds) {

@@ -24,29 +24,38 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A verified read: each row comes from its receipt. The source's listing is not trusted: it only brings the receipts,
- * or says which ones to fetch.
+ * A verified read, in which each row is derived from its receipt. The server's listing is not trusted: it only carries
+ * the receipts, or names the ones to fetch. Rows are therefore proved genuine, but not newest or complete.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class ReceiptRead extends CheckedRead {
-    /** A request has room for one key of any length, but not for two. */
+    /**
+     * The maximum length in bytes of a key that is sent as both bounds of a scan. A request has space for one key of
+     * any length but not for two, so a longer key gets no upper bound.
+     */
     private static final int BOUND_MAX = 8000;
 
-    private final AsOf asked;
+    private final AsOf requested;
     private final ReadMoment moment;
     private final Deque<Hint> hints = new ArrayDeque<>();
 
     /**
-     * For each ledger, the checkpoint that was remembered when the current page was requested. Its receipts must not be
-     * older.
+     * For each ledger, the trusted checkpoint at the time when the current page was requested. A receipt in that page
+     * with an older checkpoint is stale.
      */
     private final Map<LedgerId, Checkpoint> beforePage = new HashMap<>();
 
-    /** Whether the signature of the member that answers has turned out to be insufficient. */
+    /**
+     * Whether pages are requested with all members' signatures, because the responding member's signature proved
+     * insufficient.
+     */
     private boolean cosigned;
 
-    /** Whether the scan has met an erasable value. Later pages are then requested without receipts. */
+    /**
+     * Whether the scan has encountered an erasable value. Later pages are then requested without receipts, since each
+     * receipt of such a value must be fetched separately anyway.
+     */
     private boolean erasable;
 
     private boolean listed;
@@ -54,15 +63,15 @@ public final class ReceiptRead extends CheckedRead {
     private @Nullable ProvedReceipt receipt;
 
     /**
-     * Finds the moment of a read.
+     * Starts a verified read, and resolves its point in time.
      *
-     * @param now decides what has expired
-     * @throws IllegalArgumentException if the question names blocks or a page
+     * @param now the time at which expiry is evaluated
+     * @throws IllegalArgumentException if the query has a block count or a cursor
      */
-    public ReceiptRead(TrustedDatabase trusted, StateQuestion question, AsOf asked, Instant now) {
-        super(trusted, whole(question), asked.expiryTime(now));
-        this.asked = asked;
-        this.moment = new ReadMoment(trusted, question, asked, findings, false);
+    public ReceiptRead(TrustedDatabase trusted, StateQuestion question, AsOf requested, Instant now) {
+        super(trusted, whole(question), requested.expiryTime(now));
+        this.requested = requested;
+        this.moment = new ReadMoment(trusted, question, requested, findings, false);
         if (question.kind() != StateQuestion.Kind.KEY) {
             findings.leavesOpen(Caveat.COMPLETENESS);
             checkPresent();
@@ -76,7 +85,10 @@ public final class ReceiptRead extends CheckedRead {
         return question;
     }
 
-    /** Without a receipt, a checkpoint must show that the ledger is the remembered one. */
+    /**
+     * Checks that each queried ledger extends the trusted checkpoint, because the result may have no receipt that would
+     * show this. Does nothing for a read that is pinned to heights, which were already checked.
+     */
     private void checkPresent() {
         for (LedgerId id : moment.heights().isEmpty() ? trusted.ledgersOf(question) : List.<LedgerId>of()) {
             restOn(trusted.present(id));
@@ -90,7 +102,7 @@ public final class ReceiptRead extends CheckedRead {
         }
     }
 
-    /** The receipt of {@link #last}. */
+    /** Returns the receipt of the revision that {@link #last} returns, or null if there is none. */
     public @Nullable ProvedReceipt receipt() {
         return receipt;
     }
@@ -108,16 +120,16 @@ public final class ReceiptRead extends CheckedRead {
             return false;
         }
         if (hints.isEmpty()) {
-            return list();
+            return fetchNextListing();
         }
         Hint hint = hints.remove();
         checkOrder(hint);
         ProvedReceipt found = receiptOf(hint);
         if (question.kind() == StateQuestion.Kind.HISTORY) {
-            return moment.includes(found.entry()) && take(found);
+            return moment.includes(found.entry()) && addRevision(found);
         }
         findings.leavesOpen(Caveat.NEWEST);
-        return take(requireInMoment(found));
+        return addRevision(requireInMoment(found));
     }
 
     private void fetchKey() {
@@ -128,21 +140,24 @@ public final class ReceiptRead extends CheckedRead {
             if (newest == null) {
                 checkPresent();
             } else {
-                take(newest);
+                addRevision(newest);
             }
             return;
         }
         KeyRange range = KeyRange.between(key, key.length > BOUND_MAX ? null : Arrays.copyOf(key, key.length + 1));
         for (Hint hint : scan(range).entries()) {
             if (Arrays.equals(hint.key(), key)) {
-                take(requireInMoment(receiptOf(hint)));
+                addRevision(requireInMoment(receiptOf(hint)));
                 return;
             }
         }
     }
 
-    /** Fetches the next hints. Returns false if there are no more. */
-    private boolean list() {
+    /**
+     * Fetches the next page of the server's unverified listing into {@link #hints}. Returns false if the last page was
+     * already fetched.
+     */
+    private boolean fetchNextListing() {
         if (listed && cursor == null) {
             return false;
         }
@@ -197,8 +212,9 @@ public final class ReceiptRead extends CheckedRead {
     }
 
     /**
-     * A listed receipt that is stale or lacks signatures is requested again by itself, which can remedy both. So is
-     * that of an erasable value, because the value may have been erased since the page arrived.
+     * Returns the verified receipt of a listed entry. A receipt that came with the listing is fetched again if it is
+     * stale or lacks signatures, since a separate request can remedy both. So is the receipt of an erasable value,
+     * because the value may have been erased since the page arrived.
      */
     private ProvedReceipt receiptOf(Hint hint) {
         Receipt sent = hint.receipt();
@@ -243,7 +259,7 @@ public final class ReceiptRead extends CheckedRead {
     private ProvedReceipt requireInMoment(ProvedReceipt found) {
         if (!moment.includes(found.entry())) {
             throw UnprovedException.of(
-                    "the state at " + asked + " was asked for, but the key "
+                    "the state at " + requested + " was asked for, but the key "
                             + KeyText.of(found.entry().key()) + " is from the later block "
                             + found.entry().height()
                             + (moment.lacksLateTransactions()
@@ -255,8 +271,11 @@ public final class ReceiptRead extends CheckedRead {
         return found;
     }
 
-    /** Makes a receipt the next revision. Returns true. */
-    private boolean take(ProvedReceipt found) {
+    /**
+     * Adds a receipt's entry to the result as the next revision. Always returns true, for use as the result of
+     * {@link #fetch}.
+     */
+    private boolean addRevision(ProvedReceipt found) {
         receipt = found;
         ProvedEntry entry = found.entry();
         restOn(entry.checkpoint());

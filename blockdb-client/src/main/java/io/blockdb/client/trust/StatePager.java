@@ -22,10 +22,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Fetches and checks the pages of a proof of state, one ledger after the other. The last page is handed out only if the
- * answer is whole.
+ * Fetches and checks the pages of a state proof, one ledger after another. The last page is returned only after
+ * checking that no page or shard is missing.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class StatePager implements Iterator<ProvedPage> {
     private final TrustedDatabase trusted;
@@ -37,18 +37,21 @@ public final class StatePager implements Iterator<ProvedPage> {
     private @Nullable StateQuestion next;
 
     /**
-     * The pages of each ledger by itself. Without a number of blocks in the question, they must reach the floor.
+     * Creates a pager that reads each ledger independently, without a cross-shard snapshot. Unless the query fixes a
+     * block count, each ledger's state must include its trusted checkpoint and this client's own writes.
      *
-     * @throws IllegalArgumentException if the question has one number of blocks for several ledgers
+     * @throws IllegalArgumentException if the query fixes one block count but spans several ledgers
      */
     public StatePager(TrustedDatabase trusted, StateQuestion question) {
         this(trusted, question, Map.of(), false);
     }
 
     /**
-     * @param heights the last block of each ledger; empty if the question decides
-     * @param aged whether {@link StateQuestion#atLeast()} replaces the floor, so that the server may answer from an
-     *     older root
+     * Creates a pager that may be pinned to a snapshot.
+     *
+     * @param heights the height of the snapshot's last block in each ledger; empty to let the query determine it
+     * @param aged whether {@link StateQuestion#atLeast()} is the only freshness requirement, so that the server may
+     *     respond from an older root
      */
     StatePager(TrustedDatabase trusted, StateQuestion question, Map<LedgerId, Long> heights, boolean aged) {
         this.aged = aged;
@@ -85,9 +88,9 @@ public final class StatePager implements Iterator<ProvedPage> {
             throw new NoSuchElementException();
         }
         LedgerId id = ledgers.element();
-        StateQuestion asked = next == null ? questions.getOrDefault(id, question) : next;
-        ProvedPage page = trusted.cosignedIfNeeded(from -> checked(id, fetch(id, () -> from.state(id, asked))));
-        // The question has checked how new the state is, so an older checkpoint of the same history will do.
+        StateQuestion pageQuestion = next == null ? questions.getOrDefault(id, question) : next;
+        ProvedPage page = trusted.cosignedIfNeeded(from -> checked(id, fetch(id, () -> from.state(id, pageQuestion))));
+        // The query has already enforced freshness, so an older checkpoint of the same history is acceptable.
         trusted.trust(page.state().checkpoint());
         next = page.state().nextQuestion().orElse(null);
         if (next == null) {
@@ -96,23 +99,27 @@ public final class StatePager implements Iterator<ProvedPage> {
         return page;
     }
 
-    /** The checked answer about the present of one key, with its evidence. */
+    /** The verified current state of one key, with the proof from which it was derived. */
     record Newest(TailedProof proof, TailVerifier.Result result) {}
 
-    /** Instead of {@link #next}, if the question is about the present of one key. The answer may have a tail. */
+    /**
+     * Fetches and checks the current state of one key. Call it instead of {@link #next} for such a query: the proof may
+     * have a tail of recent entries, so it need not wait for a new root.
+     */
     Newest newest() {
         LedgerId id = ledgers.remove();
-        StateQuestion asked = questions.getOrDefault(id, question);
+        StateQuestion pageQuestion = questions.getOrDefault(id, question);
         KnownTails tails = trusted.tails();
-        ProvedTail known = tails.of(id, asked.table());
+        ProvedTail known = tails.of(id, pageQuestion.table());
         TailedProof.Known blocks = known == null ? TailedProof.Known.NOTHING : known.blocks();
         Newest newest = trusted.cosignedIfNeeded(from ->
-                checked(id, fetch(id, () -> from.stateWithTail(id, asked, aged, blocks)), asked, known));
+                checked(id, fetch(id, () -> from.stateWithTail(id, pageQuestion, aged, blocks)), pageQuestion, known));
         TailedProof.Tail shown = newest.proof.tail();
         ProvedTail tail = newest.result.tail();
         long size = newest.result.checkpoint().treeSize();
         if (shown != null && size != blocks.end()) {
-            // One of these trees is mostly the remembered one, which saves a request.
+            // Cache the tail's consistency proofs. One of them usually starts at the trusted checkpoint, which saves a
+            // request.
             KnownPrefixes prefixes = trusted.prefixesOf(id);
             prefixes.offer(
                     new ConsistencyProof(newest.result.page().checkpoint().treeSize(), size, shown.rootPath()));
@@ -122,18 +129,18 @@ public final class StatePager implements Iterator<ProvedPage> {
         }
         trusted.trust(newest.result.checkpoint());
         if (tail != null) {
-            tails.keep(id, asked.table(), tail);
+            tails.keep(id, pageQuestion.table(), tail);
         }
         return newest;
     }
 
-    private Newest checked(LedgerId id, TailedProof proof, StateQuestion asked, @Nullable ProvedTail known) {
+    private Newest checked(LedgerId id, TailedProof proof, StateQuestion pageQuestion, @Nullable ProvedTail known) {
         try {
-            TailVerifier.Result result = TailVerifier.verify(proof, asked, trusted.keys(), known);
+            TailVerifier.Result result = TailVerifier.verify(proof, pageQuestion, trusted.keys(), known);
             requireLedger(id, result.page(), proof::toJson);
             return new Newest(proof, result);
         } catch (ProofException e) {
-            trusted.tails().forget(id, asked.table());
+            trusted.tails().forget(id, pageQuestion.table());
             throw invalid(id, e, proof.toJson());
         }
     }
@@ -142,7 +149,8 @@ public final class StatePager implements Iterator<ProvedPage> {
         try {
             return request.get();
         } catch (IllegalArgumentException e) {
-            // A directory that was set back lacks the blocks of the floor. That is no mistake of the caller.
+            // A data directory that was rolled back lacks the required blocks. Report that, rather than a caller's
+            // mistake.
             trusted.present(id);
             throw e;
         }
@@ -171,7 +179,7 @@ public final class StatePager implements Iterator<ProvedPage> {
 
     private UnprovedException invalid(LedgerId id, ProofException cause, String evidence) {
         if (cause.step() == ProofException.Step.STATE) {
-            // If the history was changed, that is the better message.
+            // If the ledger has forked, this throws the more informative conflict.
             trusted.present(id);
         }
         return UnprovedException.of("the proof of state is invalid: " + cause.getMessage(), evidence, cause);

@@ -24,75 +24,92 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A proved read: the pages of a proof of state, and with shards the entries of the late transactions.
+ * A proved read, whose rows are derived from the pages of a state proof and so are the newest and complete. With
+ * shards, it also merges in the entries of late transactions, which commit within the snapshot but write after it.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class StateRead extends CheckedRead {
     private final StatePager pages;
     private final LateRows late;
     private final @Nullable Consumer<String> file;
 
-    /** The bundles and receipts that follow the pages in the file. */
+    /** The JSON lines of the late transactions' bundles and receipts, which follow the pages in a saved proof file. */
     private final List<String> lateEvidence = new ArrayList<>();
 
     private final AsOf cut;
 
-    /** Checks the pages of the present as a checker would that is given no cut. Null if that does not matter. */
+    /**
+     * Rechecks the pages as an offline checker would without knowing the cross-shard snapshot, to find out whether the
+     * saved file must name it. Null unless a file is saved for a read of the current state of several shards.
+     */
     private final @Nullable StatePages withoutCut;
 
-    /** Whether the answer may have a tail. A file has only pages, which every checker reads. */
-    private final boolean takesTail;
+    /**
+     * Whether the proof may include a tail of recent entries. Never true when saving a file, which has only plain pages
+     * so that every checker can read it.
+     */
+    private final boolean acceptsTail;
 
     private boolean needsCut;
     private @Nullable TailedProof proof;
 
     /**
-     * Finds the moment of a read.
+     * Starts a proved read, and resolves its point in time.
      *
-     * @param now decides what has expired
-     * @param file takes the lines of a file for {@code check-state}, each after it was checked; may be null
-     * @throws IllegalArgumentException if the question names blocks or a page, and the moment is not the present
+     * @param now the time at which expiry is evaluated
+     * @param file receives the lines of a proof file for {@code check-state}, each after it was checked; null to save
+     *     none
+     * @throws IllegalArgumentException if the query has a block count or a cursor, and a past point in time is also
+     *     requested
      */
     public StateRead(
-            TrustedDatabase trusted, StateQuestion question, AsOf asked, Instant now, @Nullable Consumer<String> file) {
-        this(trusted, question, asked, now, file, false);
+            TrustedDatabase trusted,
+            StateQuestion question,
+            AsOf requested,
+            Instant now,
+            @Nullable Consumer<String> file) {
+        this(trusted, question, requested, now, file, false);
     }
 
-    /** @param aged as for {@link StatePager} */
+    /**
+     * Starts a proved read that may accept a stale state.
+     *
+     * @param aged whether {@link StateQuestion#atLeast()} is the only freshness requirement
+     */
     StateRead(
             TrustedDatabase trusted,
             StateQuestion question,
-            AsOf asked,
+            AsOf requested,
             Instant now,
             @Nullable Consumer<String> file,
             boolean aged) {
-        super(trusted, question, asked.expiryTime(now));
+        super(trusted, question, requested.expiryTime(now));
         this.file = file;
         this.late = new LateRows(question);
         boolean fixed = question.at().isPresent() || question.cursor() != null;
-        if (fixed && !asked.equals(AsOf.NOW)) {
+        if (fixed && !requested.equals(AsOf.NOW)) {
             throw new IllegalArgumentException("the question names its blocks or its page, so it takes no AsOf");
         }
-        if (!fixed && !aged && asked.equals(AsOf.NOW)) {
+        if (!fixed && !aged && requested.equals(AsOf.NOW)) {
             trusted.learnBlocksOfParts();
         }
         findings.demandTimes();
-        ReadMoment moment = new ReadMoment(trusted, question, asked, findings, !fixed);
+        ReadMoment moment = new ReadMoment(trusted, question, requested, findings, !fixed);
         if (moment.lacksLateTransactions()) {
             throw UnprovedException.of(
                     "the server cannot name the transactions that end after this cut: upgrade the server", "", null);
         }
         moment.late().forEach(this::fetchLate);
         this.pages = new StatePager(trusted, question, moment.heights(), aged);
-        this.takesTail = question.kind() == StateQuestion.Kind.KEY
+        this.acceptsTail = question.kind() == StateQuestion.Kind.KEY
                 && !fixed
                 && moment.heights().isEmpty()
                 && file == null;
         this.cut = new AsOf(List.copyOf(moment.heights().values()), null);
         this.needsCut = !lateEvidence.isEmpty();
         this.withoutCut =
-                file != null && asked.equals(AsOf.NOW) && !moment.heights().isEmpty()
+                file != null && requested.equals(AsOf.NOW) && !moment.heights().isEmpty()
                         ? new StatePages(ledger -> question, trusted.keys())
                         : null;
         findings.leavesOpen(Caveat.LATER_BLOCKS);
@@ -137,7 +154,7 @@ public final class StateRead extends CheckedRead {
 
     @Override
     boolean fetch() {
-        if (takesTail) {
+        if (acceptsTail) {
             fetchNewest();
             return false;
         }
@@ -178,7 +195,10 @@ public final class StateRead extends CheckedRead {
         }
     }
 
-    /** Older checkers refuse a file that names its cut, so it does that only if it must. */
+    /**
+     * Writes a page to the proof file. After the last page, appends the late transactions and the cross-shard snapshot,
+     * but only if the file is invalid without them, because older checkers reject those lines.
+     */
     private void save(StateProof page, Consumer<String> lines) {
         lines.accept(page.toJson());
         try {

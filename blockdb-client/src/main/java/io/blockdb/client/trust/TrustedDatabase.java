@@ -41,30 +41,38 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a program knows of all ledgers of a database: their keys, their checkpoints and its own writes. Before its first
- * proof it asks whether there are shards. The proved layout then decides which ledger must prove a key. A checkpoint is
- * remembered only after its proof has answered the question.
+ * A client's trusted state for all ledgers of one database: the keys, each ledger's newest trusted checkpoint, and the
+ * positions of the client's own writes. It fetches and checks receipts, bundles and checkpoints against that state.
  *
- * <p>Threading: any thread.
+ * <p>On first use it fetches and verifies the shard layout, which then determines the ledger that must prove each key.
+ * The checkpoint of a receipt or bundle is stored only after that proof has been checked against the request.
+ *
+ * <p>Threading: thread-safe.
  */
 public final class TrustedDatabase {
-    /** A proved read fetches the bundles of at most this many transactions. */
-    private static final int SPANNING_MAX = 100;
+    /**
+     * The maximum number of transactions in {@link #crossShardWrites}, which bounds the bundles that a proved read
+     * fetches. When it is reached, the oldest transaction is dropped.
+     */
+    private static final int CROSS_SHARD_WRITES_MAX = 100;
 
     private static final TableName ERASURES = TableName.of("_erasures");
 
-    private final Keyring given;
-    private final CheckpointStore first;
-    private final Function<LedgerId, CheckpointStore> others;
+    private final Keyring trustedKeys;
+    private final CheckpointStore firstStore;
+    private final Function<LedgerId, CheckpointStore> shardStores;
     private final UntrustedEvidenceSource source;
 
-    private volatile @Nullable Ledgers learned;
+    private volatile @Nullable Ledgers verifiedLedgers;
     private volatile boolean provesWrites;
 
-    /** Whether the members that sign first have been others than the trusted ones. */
+    /**
+     * Whether writes request every member's signature, because an earlier response was signed by members other than the
+     * trusted ones.
+     */
     private volatile boolean needsAllSignatures;
 
-    /** For each ledger, the number of blocks after this program's newest write. */
+    /** For each ledger, the block count that includes this client's newest write there. Kept only in memory. */
     private final Map<LedgerId, Long> written = new ConcurrentHashMap<>();
 
     private final Map<LedgerId, KnownPrefixes> prefixes = new ConcurrentHashMap<>();
@@ -73,32 +81,41 @@ public final class TrustedDatabase {
 
     private final KnownTails tails = new KnownTails();
 
-    /** The newest transactions, oldest first, until {@link #written} has the blocks of their parts. Guards itself. */
-    private final Deque<String> spanning = new ArrayDeque<>();
+    /**
+     * The ids of this client's recent cross-shard transactions, oldest first, whose heights in the participant shards
+     * are not in {@link #written} yet. Guarded by its own monitor.
+     */
+    private final Deque<String> crossShardWrites = new ArrayDeque<>();
 
     /**
-     * @param layout null if there is one ledger
-     * @param layoutSigners the keys that have signed the layout
+     * The verified ledgers of the database.
+     *
+     * @param keys the configured keys, plus any that were adopted from the layout
+     * @param layout the shard layout; null if there is one ledger
+     * @param layoutSigners the keys that signed the layout's receipt
      */
     private record Ledgers(Keyring keys, @Nullable ShardLayout layout, List<VerifierKey> layoutSigners) {}
 
     /**
-     * @param given the only keys that count, apart from those of the layout for shards without one
-     * @param first keeps the checkpoint of the only ledger, or of shard 0
-     * @param others gives the stores of the other shards
+     * Creates the trusted state without contacting the server.
+     *
+     * @param trustedKeys the trusted keys. For a shard without one, the key in the verified layout may be adopted, as
+     *     {@link Keyring#following} describes
+     * @param firstStore stores the trusted checkpoint of the only ledger, or of shard 0
+     * @param shardStores returns the checkpoint store of each other shard
      */
     public TrustedDatabase(
-            Keyring given,
-            CheckpointStore first,
-            Function<LedgerId, CheckpointStore> others,
+            Keyring trustedKeys,
+            CheckpointStore firstStore,
+            Function<LedgerId, CheckpointStore> shardStores,
             UntrustedEvidenceSource source) {
-        this.given = given;
-        this.first = first;
-        this.others = others;
+        this.trustedKeys = trustedKeys;
+        this.firstStore = firstStore;
+        this.shardStores = shardStores;
         this.source = source;
     }
 
-    /** The proved gets that accept a state of some age. */
+    /** Returns the entry point for proved gets with bounded staleness. */
     public AgedReads agedReads() {
         return aged;
     }
@@ -111,7 +128,10 @@ public final class TrustedDatabase {
         return source;
     }
 
-    /** A write that cannot be proved afterwards must not be sent. */
+    /**
+     * Throws unless the server can prove writes. Call it before sending a verified write, which must not commit if it
+     * cannot be proved afterwards.
+     */
     void requireProvedWrites() {
         if (!provesWrites && !source.provesWrites()) {
             throw UnprovedException.of("this server is too old for verified writes; nothing was written", "", null);
@@ -119,28 +139,30 @@ public final class TrustedDatabase {
         provesWrites = true;
     }
 
-    // ---- Which ledgers there are
+    // ---- Ledgers and shard layout
 
-    /** The ledgers, in the order of the shards. */
+    /** Returns the ids of all ledgers, in shard order. */
     public List<LedgerId> all() {
         ShardLayout layout = ledgers().layout();
-        return layout == null ? given.ledgers() : layout.ledgers();
+        return layout == null ? trustedKeys.ledgers() : layout.ledgers();
     }
 
-    /** The ledger of a key. System tables are those of shard 0. */
+    /**
+     * Returns the ledger that must prove a key, according to the verified layout. System tables are read from shard 0.
+     */
     public LedgerId ledgerOf(TableName table, byte[] key) {
         ShardLayout layout = ledgers().layout();
         return layout == null || table.isSystem() ? all().get(0) : layout.ledger(layout.shardOf(table, key));
     }
 
-    /** The ledgers that together answer a question. */
+    /** Returns the ledgers that a query must read: one for a single key or a system table, and otherwise all. */
     List<LedgerId> ledgersOf(StateQuestion question) {
         return question.isAboutOneKey() || question.table().isSystem()
                 ? List.of(ledgerOf(question.table(), question.key()))
                 : all();
     }
 
-    /** The keys that count, including those from the layout. */
+    /** Returns the trusted keys, including any that were adopted from the shard layout. */
     public Keyring keys() {
         return ledgers().keys();
     }
@@ -150,37 +172,38 @@ public final class TrustedDatabase {
     }
 
     private Ledgers ledgers() {
-        Ledgers known = learned;
+        Ledgers known = verifiedLedgers;
         if (known == null) {
-            known = cosignedIfNeeded(this::learn);
-            learned = known;
+            known = cosignedIfNeeded(this::fetchLedgers);
+            verifiedLedgers = known;
         }
         return known;
     }
 
     /**
-     * The layout must be in the remembered history of shard 0. Otherwise new ledgers could replace the other shards.
+     * Fetches and verifies the shard layout. Its receipt must be consistent with the trusted checkpoint of shard 0;
+     * otherwise a server could replace the other shards with new ledgers.
      */
-    private Ledgers learn(UntrustedEvidenceSource from) {
+    private Ledgers fetchLedgers(UntrustedEvidenceSource from) {
         Receipt receipt = from.layout();
         if (receipt == null) {
-            if (given.ledgers().size() > 1) {
-                throw anotherDatabase("the server has no shards", given);
+            if (trustedKeys.ledgers().size() > 1) {
+                throw anotherDatabase("the server has no shards", trustedKeys);
             }
-            return new Ledgers(given, null, List.of());
+            return new Ledgers(trustedKeys, null, List.of());
         }
         ShardLayout layout = layout(receipt);
-        if (!layout.ledgers().containsAll(given.ledgers())) {
-            throw anotherDatabase("the server's ledgers are " + layout.ledgers(), given);
+        if (!layout.ledgers().containsAll(trustedKeys.ledgers())) {
+            throw anotherDatabase("the server's ledgers are " + layout.ledgers(), trustedKeys);
         }
-        CheckpointVerifier keys = verifier(given, layout.ledger(0));
-        ProvedEntry entry = new TrustedLedger(keys, first, checkpoints(from, null))
+        CheckpointVerifier keys = verifier(trustedKeys, layout.ledger(0));
+        ProvedEntry entry = new TrustedLedger(keys, firstStore, checkpoints(from, null))
                 .check(receipt, null)
                 .entry();
-        return new Ledgers(given.following(layout), layout, keys.signersOf(entry.checkpoint()));
+        return new Ledgers(trustedKeys.following(layout), layout, keys.signersOf(entry.checkpoint()));
     }
 
-    /** The layout that a receipt shows. This does not check the receipt. */
+    /** Parses the shard layout from its receipt, without verifying the receipt. */
     public static ShardLayout layout(Receipt receipt) {
         try {
             return ShardLayout.of(receipt);
@@ -189,7 +212,7 @@ public final class TrustedDatabase {
         }
     }
 
-    /** The failure for a server whose ledgers are not those of some keys. */
+    /** Creates the exception for a server whose ledgers are not the ones that the trusted keys name. */
     public static UnprovedException anotherDatabase(String found, Keyring keys) {
         return UnprovedException.of(
                 found + ", the verifier keys are for " + keys.ledgers() + ": it is another database", "", null);
@@ -203,8 +226,11 @@ public final class TrustedDatabase {
         }
     }
 
-    /** A server of a release without shards knows no name for its ledger. */
-    private @Nullable LedgerId named(LedgerId id) {
+    /**
+     * Returns the ledger argument for a request: null for the only ledger or shard 0, because servers of releases
+     * without shards accept no ledger id.
+     */
+    private @Nullable LedgerId ledgerParameter(LedgerId id) {
         return id.equals(all().get(0)) ? null : id;
     }
 
@@ -212,16 +238,22 @@ public final class TrustedDatabase {
         return ledger(id, from, keys());
     }
 
-    /** Witnesses and authorities confirm only from time to time, so their checkpoint may be older than a rotation. */
+    /**
+     * Returns the keys for checking a proof under the given demands. Cosignatures and time stamps are obtained only
+     * periodically, so their checkpoint may predate a key rotation. Retired keys then count, given a consistency proof.
+     */
     private Keyring keysFor(Demands demands) {
         return demands.witnessed() || demands.stamped()
-                ? keys().forThePast(new FetchedEnds(source, this::named))
+                ? keys().forThePast(new FetchedEnds(source, this::ledgerParameter))
                 : keys();
     }
 
     private TrustedLedger ledger(LedgerId id, UntrustedEvidenceSource from, Keyring keys) {
-        LedgerId named = named(id);
-        return new TrustedLedger(verifier(keys, id), named == null ? first : others.apply(id), checkpoints(from, named))
+        LedgerId named = ledgerParameter(id);
+        return new TrustedLedger(
+                        verifier(keys, id),
+                        named == null ? firstStore : shardStores.apply(id),
+                        checkpoints(from, named))
                 .sharing(prefixesOf(id));
     }
 
@@ -244,11 +276,12 @@ public final class TrustedDatabase {
     }
 
     /**
-     * The member that answers signs alone, perhaps with a key that is not trusted. If that is too little, all are
-     * asked.
+     * Runs a function that fetches and checks a proof, with enough signatures. With a threshold of one, it first tries
+     * the responding member's signature alone, and retries with all members' signatures if the checkpoint is rejected.
+     * With a higher threshold it requests all signatures at once.
      */
     <T extends @Nullable Object> T cosignedIfNeeded(Function<UntrustedEvidenceSource, T> proof) {
-        if (given.threshold() > 1) {
+        if (trustedKeys.threshold() > 1) {
             return proof.apply(source.cosigned());
         }
         try {
@@ -265,30 +298,39 @@ public final class TrustedDatabase {
         return failure.getCause() instanceof ProofException cause && cause.step() == ProofException.Step.CHECKPOINT;
     }
 
-    /** How many members shall sign the evidence in the answer to a write. */
+    /**
+     * Returns how many members should sign the proof in the response to a write. {@link Checkpoint#SIGNATURES_MAX}
+     * means all.
+     */
     int signatures() {
-        return needsAllSignatures ? Checkpoint.SIGNATURES_MAX : Math.min(given.threshold(), Checkpoint.SIGNATURES_MAX);
+        return needsAllSignatures
+                ? Checkpoint.SIGNATURES_MAX
+                : Math.min(trustedKeys.threshold(), Checkpoint.SIGNATURES_MAX);
     }
 
     void askForAllSignatures() {
         needsAllSignatures = true;
     }
 
-    // ---- Checkpoints, and the floor
+    // ---- Checkpoints and freshness
 
-    /** The newest checkpoint of a ledger, which continues the remembered one. */
+    /**
+     * Fetches a ledger's newest checkpoint, checks that it extends the trusted one, and stores it as the trusted
+     * checkpoint.
+     */
     public Checkpoint newest(LedgerId id) {
         return newest(id, 0);
     }
 
     /**
-     * Like {@link #newest(LedgerId)}. It has at least some blocks, unless the source says that the ledger has fewer.
+     * Fetches, checks and stores a ledger's newest checkpoint, and requests one with at least {@code atLeast} blocks.
+     * The result is smaller only if the server reports that the ledger has fewer blocks.
      */
     Checkpoint newest(LedgerId id, long atLeast) {
         return cosignedIfNeeded(from -> ledger(id, from).newest(atLeast));
     }
 
-    /** The remembered checkpoint of a ledger. */
+    /** Returns the stored trusted checkpoint of a ledger, or null if there is none yet. */
     public @Nullable Checkpoint remembered(LedgerId id) {
         return ledger(id, source).remembered();
     }
@@ -298,30 +340,38 @@ public final class TrustedDatabase {
         return remembered == null ? 0 : remembered.treeSize();
     }
 
-    /** Joins a checkpoint to the remembered one. An older one of the same history will do. */
+    /**
+     * Checks a checkpoint's signatures and its consistency with the trusted checkpoint, and stores it if it is newer.
+     * An older checkpoint of the same history is accepted.
+     */
     void trust(Checkpoint checkpoint) {
         ledger(checkpoint.origin().ledgerId(), source).trust(checkpoint, null);
     }
 
-    /** The trusted keys that have signed a checkpoint which was checked. */
+    /** Returns the trusted keys that signed an already verified checkpoint. */
     List<VerifierKey> signers(Checkpoint checkpoint) {
         return verifier(keys(), checkpoint.origin().ledgerId()).signersOf(checkpoint);
     }
 
-    /** Makes later reads of the present at least as new as a write. */
+    /** Records a commit of this client, so that later reads of the current state must include it (read-your-writes). */
     public void wrote(Commit commit) {
         wrote(commit.ledgerId(), commit.height(), commit.transaction());
     }
 
-    /** @param transaction its id if the write spans shards */
+    /**
+     * Records that this client wrote the block at {@code height}, so that later reads of the current state must include
+     * it.
+     *
+     * @param transaction the transaction id if the write spans shards; otherwise null
+     */
     public void wrote(LedgerId ledger, long height, @Nullable String transaction) {
         wrote(ledger, height);
         if (transaction != null) {
-            synchronized (spanning) {
-                if (spanning.size() == SPANNING_MAX) {
-                    spanning.removeFirst();
+            synchronized (crossShardWrites) {
+                if (crossShardWrites.size() == CROSS_SHARD_WRITES_MAX) {
+                    crossShardWrites.removeFirst();
                 }
-                spanning.addLast(transaction);
+                crossShardWrites.addLast(transaction);
             }
         }
     }
@@ -330,12 +380,18 @@ public final class TrustedDatabase {
         written.merge(ledger, height + 1, Math::max);
     }
 
-    /** The number of blocks that a ledger is known to have. Evidence for the present must reach it. */
+    /**
+     * Returns a ledger's freshness floor: the block count of the trusted checkpoint or of this client's newest write,
+     * whichever is greater. A proof of the current state must cover at least that many blocks.
+     */
     long floor(LedgerId id) {
         return Math.max(rememberedBlocks(id), written.getOrDefault(id, 0L));
     }
 
-    /** Checks that a ledger continues the remembered checkpoint, and has this program's writes. */
+    /**
+     * Fetches and returns a ledger's newest checkpoint. Throws unless it extends the trusted checkpoint and includes
+     * this client's writes, which exposes a fork or a rollback.
+     */
     Checkpoint present(LedgerId id) {
         long floor = floor(id);
         Checkpoint newest = newest(id, floor);
@@ -345,11 +401,14 @@ public final class TrustedDatabase {
         return newest;
     }
 
-    /** Raises the remembered checkpoint to the floor, so that a receipt which is older than an own write is stale. */
+    /**
+     * Advances the trusted checkpoint until it includes this client's own writes, so that a receipt from before those
+     * writes is rejected as stale.
+     */
     void reachFloor(LedgerId id) {
         long own = written.getOrDefault(id, 0L);
         if (own > rememberedBlocks(id)) {
-            // One checkpoint serves all calls that wait here.
+            // Check again, because a concurrent call may have fetched a sufficient checkpoint while this one waited.
             prefixesOf(id).inTurn(() -> {
                 if (own > rememberedBlocks(id)) {
                     present(id);
@@ -366,19 +425,23 @@ public final class TrustedDatabase {
                 null);
     }
 
-    /** A commit names only the block of its home shard. Its bundle names the others. */
+    /**
+     * Records the heights at which this client's recent cross-shard transactions wrote in their participant shards, so
+     * that reads must include those writes. A commit response has only the height in the home shard, so this fetches
+     * each transaction's bundle.
+     */
     void learnBlocksOfParts() {
         List<String> transactions;
-        synchronized (spanning) {
-            transactions = all().size() > 1 ? List.copyOf(spanning) : List.of();
+        synchronized (crossShardWrites) {
+            transactions = all().size() > 1 ? List.copyOf(crossShardWrites) : List.of();
         }
         for (String id : transactions) {
             for (ProvedTransaction.Part part :
                     bundle(id, Demands.NONE).transaction().parts()) {
                 wrote(part.ledger(), part.outcome().height());
             }
-            synchronized (spanning) {
-                spanning.remove(id);
+            synchronized (crossShardWrites) {
+                crossShardWrites.remove(id);
             }
         }
     }
@@ -386,10 +449,10 @@ public final class TrustedDatabase {
     // ---- Receipts
 
     /**
-     * The checked receipt of an entry of a key. Null if the source says that there is none, and its ledger has reached
-     * the floor.
+     * Fetches and checks the receipt of an entry of a key. Returns null if the server reports that there is none, after
+     * checking that the ledger is not stale or forked. The absence itself is not proved.
      *
-     * @param sequence null for the newest entry
+     * @param sequence the entry's sequence, or null for the key's newest entry
      */
     public @Nullable ProvedReceipt receipt(TableName table, byte[] key, @Nullable Long sequence) {
         LedgerId id = ledgerOf(table, key);
@@ -403,16 +466,22 @@ public final class TrustedDatabase {
         return proved;
     }
 
-    /** The checked receipt of an entry of a key; null if the source shows none. */
+    /**
+     * Fetches and checks the receipt of a key's entry, or of its newest entry if {@code sequence} is null. Returns
+     * null, without any further check, if the server returns none.
+     */
     @Nullable
     ProvedReceipt receiptIfShown(TableName table, byte[] key, @Nullable Long sequence) {
         return receipt(ledgerOf(table, key), null, table, key, sequence);
     }
 
-    /** Like {@link #receipt(TableName, byte[], Long)}, for the entry with a sequence. */
+    /**
+     * Fetches and checks the receipt of the entry at a sequence. Returns null if the server reports that there is none,
+     * after checking that the ledger is not stale or forked.
+     */
     public @Nullable ProvedReceipt receipt(LedgerId id, long sequence) {
-        ProvedReceipt proved =
-                receipt(id, from -> from.receipt(named(id), sequence), receipt -> receipt.sequence() == sequence);
+        ProvedReceipt proved = receipt(
+                id, from -> from.receipt(ledgerParameter(id), sequence), receipt -> receipt.sequence() == sequence);
         if (proved == null) {
             present(id);
         }
@@ -420,7 +489,8 @@ public final class TrustedDatabase {
     }
 
     /**
-     * The sequence of the erasure that explains why the receipt of a put has no value. Fails if the source shows none.
+     * Returns the sequence of the verified erasure that explains why a put's receipt has no value. Throws if the server
+     * proves no erasure, because the value is then withheld.
      */
     public long requireErasure(ProvedReceipt put) {
         ProvedEntry entry = put.entry();
@@ -434,12 +504,15 @@ public final class TrustedDatabase {
         return erasure.sequence();
     }
 
-    /** The entry that has erased a value; null if the source shows none. */
+    /**
+     * Fetches and checks the entry in {@code _erasures} that erased the value at a sequence. Returns null if the server
+     * returns none, or denies permission to read it.
+     */
     @Nullable
     ProvedEntry erasureOf(LedgerId id, long sequence) {
         byte[] key = ByteBuffer.allocate(Long.BYTES).putLong(sequence).array();
         try {
-            ProvedReceipt erasure = receipt(id, named(id), ERASURES, key, null);
+            ProvedReceipt erasure = receipt(id, ledgerParameter(id), ERASURES, key, null);
             return erasure == null || erasure.entry().deletion() ? null : erasure.entry();
         } catch (RefusedException e) {
             if (!e.error().equals("Forbidden")) {
@@ -461,9 +534,10 @@ public final class TrustedDatabase {
     }
 
     /**
-     * Checks a receipt that came with a listing, exactly as one that was fetched by itself.
+     * Checks a receipt that came with a listing, by the same rules as one that was fetched separately.
      *
-     * @param before the checkpoint of the key's ledger that was remembered when the listing was requested
+     * @param before the trusted checkpoint of the key's ledger at the time when the listing was requested; null if
+     *     there was none
      */
     ProvedReceipt checkListed(
             TableName table, byte[] key, long sequence, Receipt receipt, @Nullable Checkpoint before) {
@@ -497,7 +571,8 @@ public final class TrustedDatabase {
         try {
             return cosignedIfNeeded(proof);
         } catch (StaleCheckpointException stale) {
-            // Requesting a checkpoint this new makes a lagging replica catch up, or answer that it cannot.
+            // Requesting a checkpoint at least as new as the trusted one makes a lagging replica catch up, or report
+            // that it cannot.
             newest(id);
             return cosignedIfNeeded(proof);
         }
@@ -508,7 +583,10 @@ public final class TrustedDatabase {
                 "the receipt is for a different entry than the one requested", receipt.toJson(), null);
     }
 
-    /** The same entry under a checkpoint that meets the demands. That may be older than the remembered one. */
+    /**
+     * Fetches and checks another receipt of the same entry, under a checkpoint with the required cosignatures or time
+     * stamp. That checkpoint may be older than the trusted one.
+     */
     public ProvedReceipt endorsed(ProvedReceipt plain, Demands demands, HttpProofs.Sender server) {
         ProvedEntry asked = plain.entry();
         LedgerId id = asked.checkpoint().origin().ledgerId();
@@ -549,7 +627,10 @@ public final class TrustedDatabase {
 
     // ---- Bundles
 
-    /** The checked bundle of a transaction. */
+    /**
+     * Fetches and checks the bundle of a transaction, including that each entry is in its key's shard and that each
+     * checkpoint meets the demands.
+     */
     public ProvedBundle bundle(String transaction, Demands demands) {
         Keyring keys = keysFor(demands);
         ProvedBundle proved = cosignedIfNeeded(from -> verified(from.bundle(transaction, wanted(demands)), keys));
@@ -562,7 +643,7 @@ public final class TrustedDatabase {
             part.entries().forEach(entry -> checkShard(part.ledger(), entry.table(), entry.key(), bundle::toJson));
             require(demands, part.outcome().checkpoint(), bundle::toJson);
         }
-        // A commit is final, so an older checkpoint of the same history will do.
+        // A commit is final, so an older checkpoint of the same history is acceptable.
         proved.transaction()
                 .parts()
                 .forEach(part ->

@@ -23,91 +23,98 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Supplies evidence, and hints at which evidence to fetch: a server or a directory. Nothing that it returns is
- * believed. A null ledger is the only one, shard 0, or the shard of the key. Failures are unchecked exceptions.
+ * A server or data directory that supplies proofs, and listings that hint at which proofs to fetch. Callers trust
+ * nothing that it returns until they have verified it. A null {@code ledger} argument means the only ledger, shard 0,
+ * or the key's shard. Failures are reported as unchecked exceptions.
  */
 public interface UntrustedEvidenceSource {
     /**
-     * An entry that the source lists.
+     * An entry in an unverified listing.
      *
-     * @param receipt null if it must be fetched by itself
+     * @param receipt the entry's unverified receipt; null if it must be fetched separately
      */
     record Hint(byte[] key, long sequence, @Nullable Receipt receipt) {
-        /** An entry that is listed without its receipt. */
+        /** Creates a hint for an entry that is listed without its receipt. */
         public Hint(byte[] key, long sequence) {
             this(key, sequence, null);
         }
     }
 
     /**
-     * A part of a listing.
+     * One page of an unverified listing.
      *
-     * @param cursor asks for the next part; null if this is the last one
-     * @param heights the moment that was read; empty if the source names none
+     * @param cursor the cursor for the next page; null on the last page
+     * @param heights the heights of the snapshot that was read; empty if the source reports none
      */
     record Hints(List<Hint> entries, @Nullable String cursor, List<Long> heights) {}
 
-    /** The same source, with the signatures of all members that hold a ledger. */
+    /** Returns a view of this source whose proofs are signed by all members that hold the ledger. */
     UntrustedEvidenceSource cosigned();
 
-    /** The keys that a ledger lists. */
+    /** Returns the public keys that a ledger reports as its own. */
     List<VerifierKey> keys(@Nullable LedgerId ledger);
 
-    /** The receipt of the layout; null without shards. */
+    /** Returns the receipt of the shard layout, or null without shards. */
     @Nullable
     Receipt layout();
 
-    /** The newest checkpoint. It covers at least this number of blocks, if the ledger has them. */
+    /**
+     * Returns a ledger's newest checkpoint, which covers at least {@code atLeast} blocks if the ledger has that many.
+     */
     Checkpoint checkpoint(@Nullable LedgerId ledger, long atLeast);
 
-    /** The proof from one size to another; null if there is none. */
+    /** Returns the consistency proof between two tree sizes, in blocks, or null if there is none. */
     @Nullable
     GrowthProof growth(@Nullable LedgerId ledger, long from, long to);
 
-    /** The receipt of an entry of a key, or with null of its newest one; null if there is no such entry. */
+    /**
+     * Returns the receipt of a key's entry at {@code sequence}, or of its newest entry if that is null. Returns null if
+     * there is no such entry.
+     */
     @Nullable
     Receipt receipt(@Nullable LedgerId ledger, TableName table, byte[] key, @Nullable Long sequence);
 
-    /** The receipt of the entry with a sequence; null if there is none. */
+    /** Returns the receipt of the entry at a sequence, or null if there is none. */
     @Nullable
     Receipt receipt(@Nullable LedgerId ledger, long sequence);
 
-    /** The bundle of a transaction. */
+    /** Returns the bundle of a transaction, with the requested cosignatures or time stamp on its checkpoints. */
     Bundle bundle(String transaction, Wanted wanted);
 
-    /** One page of a proof of state. */
+    /** Returns one page of the state proof for a query. */
     StateProof state(LedgerId ledger, StateQuestion question);
 
     /**
-     * Like {@link #state}, for the present of one key. It need not wait for a root.
+     * Returns the state proof for the current value of one key. It may include a tail of recent entries, so that the
+     * source need not wait for a new table root.
      *
-     * @param aged whether any state will do that has {@link StateQuestion#atLeast()} blocks
-     * @param known the tail that the caller has checked last
+     * @param aged whether any state with at least {@link StateQuestion#atLeast()} blocks is fresh enough
+     * @param known the block range of the tail that the caller last verified
      */
     default TailedProof stateWithTail(LedgerId ledger, StateQuestion question, boolean aged, TailedProof.Known known) {
         return new TailedProof(state(ledger, question), null);
     }
 
-    /** The heights of a moment, with their evidence; null if the source is of a release that has none. */
+    /** Returns the heights of a point in time with their proof, or null if the source's release has no such proofs. */
     @Nullable
     MomentProof moment(TableName table, AsOf asOf);
 
-    /** Whether the source can prove writes. */
+    /** Returns whether the source's release can prove writes. */
     boolean provesWrites();
 
-    /** The evidence of the caller's batch with a request id; null if there is no such batch. */
+    /** Returns the proof of the caller's batch with the given request id, or null if there is no such batch. */
     @Nullable
     WriteProof batch(String requestId, Author onBehalfOf, @Nullable LedgerId ledger);
 
-    /** The evidence of the caller's transaction; null if it has written nothing. */
+    /** Returns the proof of the caller's transaction, or null if the transaction wrote nothing. */
     @Nullable
     WriteProof transaction(String id);
 
     /**
-     * The newest entries of a range in the order of their keys, also the expired ones.
+     * Lists one page of the newest entries in a key range, in key order, including expired ones.
      *
      * @param ledger the only ledger to list, or null for all
-     * @param limit the most entries to return, or null for the usual number
+     * @param limit the maximum number of entries, or null for the default page size
      */
     Hints scan(
             @Nullable LedgerId ledger,
@@ -118,16 +125,17 @@ public interface UntrustedEvidenceSource {
             @Nullable Integer limit);
 
     /**
-     * Like {@link #scan}. A source for which that saves requests adds the receipts; a server of release 0.5.0 does not.
+     * Lists one page like {@link #scan}, and attaches each entry's receipt if that saves requests. A server of release
+     * 0.5.0 attaches none.
      */
     default Hints scanWithReceipts(
             @Nullable LedgerId ledger, TableName table, KeyRange range, AsOf asOf, @Nullable String cursor) {
         return scan(ledger, table, range, asOf, cursor, null);
     }
 
-    /** All entries of a key, the oldest first. */
+    /** Lists one page of a key's entries, oldest first. */
     Hints history(TableName table, byte[] key, @Nullable String cursor);
 
-    /** A page of the changes between two moments. */
+    /** Returns one unverified page of the changes between two points in time. */
     DiffResult diff(@Nullable ReadPoint from, ReadPoint to, DiffQuery query);
 }

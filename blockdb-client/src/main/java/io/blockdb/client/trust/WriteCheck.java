@@ -49,16 +49,19 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One verified batch or transaction. It is created before anything is sent, and compares the evidence with what was
- * sent.
+ * Verifies one batch or transaction. It is created before anything is sent, records each write, and after the commit
+ * checks the server's proof against those writes.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class WriteCheck {
     private static final SecureRandom RANDOM = new SecureRandom();
     private static final TableName TABLES = TableName.of("_tables");
 
-    /** More ids would make the request line too long for some proxies. The write then goes without them. */
+    /**
+     * The maximum number of key ids in a request. More would make the request line too long for some proxies, so the
+     * write is then sent without any.
+     */
     private static final int KEY_IDS_MAX = 400;
 
     private final TrustedDatabase trusted;
@@ -66,12 +69,16 @@ public final class WriteCheck {
     private final Author onBehalfOf;
     private final long began = System.nanoTime();
     private final List<SentWrites.Write> sent = new ArrayList<>();
-    private final Map<Key, ProvedCommit.Place> places = new HashMap<>();
+    private final Map<Key, ProvedCommit.Place> positions = new HashMap<>();
     private final Map<TableName, Boolean> writeOnce = new HashMap<>(Map.of(TableName.DEFAULT, true));
-    private @Nullable String spanning;
+    private @Nullable String transactionId;
     private volatile AttachedEvidence attached = AttachedEvidence.NONE;
 
-    /** @throws UnprovedException if the database is another one, or cannot prove writes */
+    /**
+     * Prepares to verify a write, and checks beforehand that the server can prove it.
+     *
+     * @throws UnprovedException if the server has another database than the trusted keys name, or cannot prove writes
+     */
     public WriteCheck(TrustedDatabase trusted, Author onBehalfOf) {
         this.onBehalfOf = onBehalfOf;
         this.trusted = trusted;
@@ -80,13 +87,17 @@ public final class WriteCheck {
     }
 
     /**
-     * The id of a batch that nobody can guess. Only this write can have it, so no earlier write passes in its place.
+     * Generates an unguessable request id for a batch, so that the server cannot present the proof of an earlier, equal
+     * write instead.
      */
     public static String newRequestId() {
         return random(16);
     }
 
-    /** The same for the end of a transaction's id. */
+    /**
+     * Generates an unguessable suffix for a transaction id, so that the server cannot present the proof of an earlier
+     * transaction instead.
+     */
     public static String newNonce() {
         return random(8);
     }
@@ -97,7 +108,11 @@ public final class WriteCheck {
         return HexFormat.of().formatHex(bytes);
     }
 
-    /** @throws UnprovedException if a transaction that was just begun may be an earlier one */
+    /**
+     * Checks that the id which the server assigned to a new transaction ends with the client's nonce.
+     *
+     * @throws UnprovedException if it does not, so that the id might be that of an earlier transaction
+     */
     public static void requireFresh(String transaction, String nonce) {
         if (!transaction.endsWith(nonce)) {
             throw UnprovedException.of(
@@ -108,7 +123,7 @@ public final class WriteCheck {
         }
     }
 
-    /** Notes a write that was sent. */
+    /** Records a put or delete that the proof must contain. */
     public void sent(Write write) {
         Duration lifetime = write.ttlSeconds() == 0 ? null : Duration.ofSeconds(write.ttlSeconds());
         sent.add(new SentWrites.Write(write.table(), write.key(), write.value(), write.expiresAt(), lifetime));
@@ -118,7 +133,8 @@ public final class WriteCheck {
     }
 
     /**
-     * Adds the ids of the trusted keys to a write or a begin. The server refuses it if they cannot verify the write.
+     * Adds the ids of the trusted keys and the threshold to a write request, or to the request that begins a
+     * transaction. The server rejects the request if it could not sign a proof that those keys verify.
      */
     public <T> ApiCall<T> withKeys(ApiCall<T> call) {
         Keyring keys = trusted.keys();
@@ -129,7 +145,10 @@ public final class WriteCheck {
         return call;
     }
 
-    /** The call that sends the noted writes, changed so that its answer brings the evidence for {@link #batch}. */
+    /**
+     * Wraps the call that sends the recorded writes, so that it requests their proof and keeps it from the response for
+     * {@link #batch}.
+     */
     public <T> ApiCall<T> withEvidence(ApiCall<T> write) {
         LedgerId home = trusted.ledgerOf(sent.get(0).table(), sent.get(0).key());
         write.request().with("_signatures", trusted.signatures()).with("_since", trusted.rememberedBlocks(home));
@@ -143,12 +162,13 @@ public final class WriteCheck {
     }
 
     /**
-     * Proves a batch that the server has confirmed.
+     * Verifies a batch that the server has acknowledged, and returns the ledger positions of its writes.
      *
-     * @param ledger the ledger that the server has named, as a hint
-     * @param existing whether the server has said that nothing was added
-     * @throws OutcomeUnknownException if it is not proved
-     * @throws RefusedException if the server says that the values exist, and their table has no declaration to prove it
+     * @param ledger the ledger that the server reported for the batch, used only as a hint; may be null
+     * @param existing whether the server reported that all values already existed, so that the batch added nothing
+     * @throws OutcomeUnknownException if the batch is not proved
+     * @throws RefusedException if the server reports that the values exist, but their table has no entry in
+     *     {@code _tables} to prove that it is write-once
      */
     public ProvedCommit batch(String requestId, @Nullable LedgerId ledger, boolean existing) {
         boolean undeclared;
@@ -172,9 +192,10 @@ public final class WriteCheck {
     }
 
     /**
-     * Proves a transaction that the server has confirmed. Empty if no write was sent.
+     * Verifies a transaction that the server has acknowledged, and returns the ledger positions of its writes. Empty if
+     * the transaction sent no write.
      *
-     * @throws OutcomeUnknownException if it is not proved
+     * @throws OutcomeUnknownException if the transaction is not proved
      */
     public Optional<ProvedCommit> transaction(String id) {
         if (sent.isEmpty()) {
@@ -182,7 +203,7 @@ public final class WriteCheck {
         }
         try {
             if (check(id, true, from -> from.transaction(id))) {
-                spanning = id;
+                transactionId = id;
             } else {
                 checkWithoutEntries();
             }
@@ -193,7 +214,10 @@ public final class WriteCheck {
         return Optional.of(result());
     }
 
-    /** Returns false if the source has no evidence. */
+    /**
+     * Checks the proof that came with the response, or fetches one if that is missing or lacks trusted signatures.
+     * Returns false if the server has no proof.
+     */
     private boolean check(
             String id, boolean transaction, Function<UntrustedEvidenceSource, @Nullable WriteProof> fetch) {
         SentWrites question =
@@ -232,7 +256,7 @@ public final class WriteCheck {
         }
         proved.checkpoints().forEach(trusted::trust);
         proved.checkpoints().forEach(findings::restsOn);
-        // The checkpoints begin with those of the parts, in their order.
+        // The first checkpoints of the result are those of the proof's parts, in the same order.
         Map<LedgerId, Receipt> blocks = new HashMap<>();
         for (int i = 0; i < proof.parts().size(); i++) {
             blocks.put(
@@ -241,7 +265,7 @@ public final class WriteCheck {
         }
         for (ProvedWrite.Place place : proved.entries()) {
             Receipt block = Objects.requireNonNull(blocks.get(place.ledger()));
-            place(place.write(), place.ledger(), place.sequence(), block, place.timestamp(), false);
+            recordPosition(place.write(), place.ledger(), place.sequence(), block, place.timestamp(), false);
         }
         if (!proof.showsStart()) {
             checkStart(proof.parts().get(0), question);
@@ -250,11 +274,14 @@ public final class WriteCheck {
         proved.missingDeletes()
                 .forEach(delete -> checkAbsent(delete, blocks.get(trusted.ledgerOf(delete.table(), delete.key()))));
         if (proof.request() != null) {
-            spanning = new String(proof.parts().get(0).outcome().key(), StandardCharsets.UTF_8);
+            transactionId = new String(proof.parts().get(0).outcome().key(), StandardCharsets.UTF_8);
         }
     }
 
-    /** The evidence does not show where the write begins. The bundle of a transaction does, but a batch has none. */
+    /**
+     * Handles a proof that does not show where the write begins, and so could hide injected entries. For a transaction,
+     * the bundle must confirm the start. A batch has no bundle, so the verdict gets a caveat.
+     */
     private void checkStart(Bundle.Part shown, SentWrites question) {
         if (!question.transaction()) {
             findings.leavesOpen(Caveat.OTHER_WRITES);
@@ -276,10 +303,10 @@ public final class WriteCheck {
     }
 
     /**
-     * A transaction writes nothing for an absent key that it puts and then deletes. Only a proof of state shows it
-     * absent.
+     * Checks a delete that has no entry, which is legitimate if the transaction put and then deleted an absent key.
+     * Only a state proof shows that the key is absent; without one, the verdict gets a caveat.
      *
-     * @param outcome that of the transaction in the ledger of the key; null if it has none
+     * @param outcome the receipt of the transaction's outcome in the key's ledger; null if it has none there
      */
     private void checkAbsent(SentWrites.Write delete, @Nullable Receipt outcome) {
         Instant time = outcome == null
@@ -301,7 +328,7 @@ public final class WriteCheck {
                         null);
             }
         } catch (RefusedException | io.blockdb.db.RefusedException notProvedOrNotAllowed) {
-            // The verdict says so.
+            // No state proof is available. The caveat below reports the delete as unproved.
         }
         findings.leavesOpen(Caveat.DELETES);
     }
@@ -310,10 +337,10 @@ public final class WriteCheck {
         return proof.parts().isEmpty() ? "" : new Bundle(proof.parts()).toJson();
     }
 
-    private void place(
+    private void recordPosition(
             SentWrites.Write write, LedgerId ledger, long sequence, Receipt block, long time, boolean existing) {
         findings.reaches(ledger, block.height());
-        places.put(
+        positions.put(
                 key(write),
                 new ProvedCommit.Place(
                         key(write),
@@ -329,7 +356,10 @@ public final class WriteCheck {
         return new Key(write.table().toString(), write.key());
     }
 
-    /** A transaction adds no entry if each key has its value already, or was absent before it was put and deleted. */
+    /**
+     * Checks a transaction that added no entries. That is legitimate only if each key already had the sent value, or
+     * was absent before the transaction put and deleted it.
+     */
     private void checkWithoutEntries() {
         Map<Key, SentWrites.Write> last = new LinkedHashMap<>();
         for (SentWrites.Write write : sent) {
@@ -346,7 +376,10 @@ public final class WriteCheck {
         }
     }
 
-    /** Only in a write-once table is an earlier entry as good as a new one. */
+    /**
+     * Checks a put that has no new entry: its table must be write-once, and a receipt must show the same value. In a
+     * versioned table, an earlier entry would not prove the current value.
+     */
     private void checkExisting(SentWrites.Write write) {
         boolean plain = write.value() != null && write.expiresAt() == 0 && write.lifetime() == null;
         ProvedReceipt found = plain && isDeclared(write.table()) && writeOnce.getOrDefault(write.table(), false)
@@ -361,7 +394,7 @@ public final class WriteCheck {
         }
         ProvedEntry entry = found.entry();
         findings.restsOn(entry.checkpoint());
-        place(
+        recordPosition(
                 write,
                 entry.checkpoint().origin().ledgerId(),
                 entry.sequence(),
@@ -370,7 +403,10 @@ public final class WriteCheck {
                 true);
     }
 
-    /** Whether the source shows the declaration of a table. Notes its policy, which never changes. */
+    /**
+     * Returns whether a table is the default table or has a verified entry in {@code _tables}. Caches whether it is
+     * write-once, which never changes.
+     */
     private boolean isDeclared(TableName table) {
         if (writeOnce.containsKey(table)) {
             return true;
@@ -397,9 +433,9 @@ public final class WriteCheck {
         List<ProvedCommit.Place> entries = sent.stream()
                 .map(WriteCheck::key)
                 .distinct()
-                .map(places::get)
+                .map(positions::get)
                 .filter(Objects::nonNull)
                 .toList();
-        return new ProvedCommit(entries, spanning, findings.verdict());
+        return new ProvedCommit(entries, transactionId, findings.verdict());
     }
 }

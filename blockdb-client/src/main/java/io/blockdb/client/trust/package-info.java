@@ -1,7 +1,24 @@
 /**
- * The rule for verified calls (docs/audit/verified.md), for the Java client and the command line. It derives each
- * answer from the question and from the evidence of a {@link io.blockdb.client.trust.UntrustedEvidenceSource}. This
- * package is not API. It uses the values and exceptions of {@code io.blockdb.client}, and not its transport.
+ * Verifies reads and writes on the client, for the Java client and the command line (docs/audit/verified.md). Every
+ * result is derived from the caller's own request and from checked proofs. What an
+ * {@link io.blockdb.client.trust.UntrustedEvidenceSource} lists is only a hint at which proofs to fetch. The comment of
+ * package {@code io.blockdb.evidence} explains what is proved, only signed, or assumed, and how a crash affects the
+ * trusted state. This package is not API. It uses the values and exceptions of {@code io.blockdb.client}, but not its
+ * transport.
+ *
+ * <ul>
+ *   <li>{@code TrustedDatabase} holds the trusted state: the keys, the verified shard layout, and each ledger's
+ *       freshness floor, which is the later of its trusted checkpoint and the client's own last write.
+ *       {@code TrustedLedger} accepts another checkpoint only with a consistency proof, and saves it in a
+ *       {@code CheckpointStore}. That detects forks and rollbacks.
+ *   <li>{@code ReceiptRead} is a <i>verified</i> read: each row has a receipt, so it is genuine but may be outdated.
+ *   <li>{@code StateRead} is a <i>proved</i> read: state proofs also show that the rows are the newest and complete.
+ *   <li>{@code DiffRead} does either for a diff. All three resolve their point in time with {@code ReadMoment}.
+ *   <li>{@code WriteCheck} checks that an acknowledged batch or transaction contains exactly what was sent.
+ * </ul>
+ *
+ * <p>An invalid proof fails the call. What a valid proof leaves unproved is collected by {@code Findings}, and returned
+ * as the caveats of a {@link io.blockdb.client.Verdict}.
  */
 @NullMarked
 package io.blockdb.client.trust;

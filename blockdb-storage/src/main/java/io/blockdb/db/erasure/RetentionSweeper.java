@@ -486,7 +486,10 @@ public final class RetentionSweeper {
         return erased;
     }
 
-    /** The rules that erase. They are read again only after one has changed. */
+    /**
+     * Returns the retention rules that have an {@code erase_after} period. The list is cached until {@code _retention}
+     * changes.
+     */
     private List<Task> tasks(ReadView view) throws IOException {
         Tasks known = listed;
         if (known != null

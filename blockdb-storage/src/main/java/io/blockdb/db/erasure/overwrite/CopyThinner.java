@@ -31,12 +31,12 @@ public final class CopyThinner {
     private static final Logger LOG = LoggerFactory.getLogger(CopyThinner.class);
 
     /**
-     * The copy rewrites a sealed segment only if that frees at least 1/{@value} of its file. Smaller gains are left to
-     * the background task.
+     * The copy rewrites a sealed segment only if that frees at least the file's size divided by this. Smaller gains are
+     * left to the background task.
      */
     private static final int GAIN_DIVISOR = 8;
 
-    /** The active segment is sealed early once its erased values make up 1/{@value} of the whole ledger. */
+    /** The active segment is sealed early once its erased values reach the whole ledger's size divided by this. */
     private static final int EARLY_SEAL_DIVISOR = 5;
 
     private final Ledger ledger;

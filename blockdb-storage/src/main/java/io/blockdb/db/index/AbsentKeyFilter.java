@@ -12,13 +12,17 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * Rules out the keys that the index does not have. It asks each memtable and each Bloom filter about many keys at once,
- * so that their cache misses overlap. A batch for a write-once table needs this answer for every key.
+ * Finds out in bulk which keys are certainly absent from the index. It probes each memtable and each Bloom filter for
+ * many keys at once, so that the CPU cache misses overlap. A batch for a write-once table needs this check for every
+ * key.
  *
- * <p>Threading: the committer only.
+ * <p>Threading: confined to the thread that holds the commit lock.
  */
 public final class AbsentKeyFilter {
-    /** The most keys of one call. So many share the cost of each file, and still fit into the processor's cache. */
+    /**
+     * The maximum number of keys per call: enough to amortise the cost of each SSTable, and few enough to fit into the
+     * CPU cache.
+     */
     public static final int KEYS_MAX = 1024;
 
     private final LsmIndex index;
@@ -28,8 +32,8 @@ public final class AbsentKeyFilter {
     private final long[] hashes;
     private final boolean[] possible;
 
-    /** The number of each key, in any order. */
-    private final int[] numbers;
+    /** A permutation of the positions in {@link #indexKeys}, which {@link #partition} reorders. */
+    private final int[] keyOrder;
 
     private AbsentKeyFilter(LsmIndex index, TableName table, byte[][] keys) {
         this.index = index;
@@ -39,11 +43,14 @@ public final class AbsentKeyFilter {
         this.smallest = Collections.min(Arrays.asList(indexKeys), AbsentKeyFilter::compare);
         this.largest = Collections.max(Arrays.asList(indexKeys), AbsentKeyFilter::compare);
         this.hashes = new long[keys.length];
-        this.numbers = new int[keys.length];
-        Arrays.setAll(numbers, i -> i);
+        this.keyOrder = new int[keys.length];
+        Arrays.setAll(keyOrder, i -> i);
     }
 
-    /** For each of one or more keys, whether the index may have an entry. False is certain. */
+    /**
+     * Returns for each key whether the index may have an entry for it. False is certain, and true may be a false
+     * positive. There must be at least one key.
+     */
     public static boolean[] mayHave(LsmIndex index, TableName table, byte[][] keys) {
         AbsentKeyFilter filter = new AbsentKeyFilter(index, table, keys);
         IndexState state;
@@ -66,16 +73,16 @@ public final class AbsentKeyFilter {
         }
         Arrays.setAll(hashes, i -> Sstable.filterHash(indexKeys[i]));
         for (SstableInfo file : version.overlapping(0, smallest, largest)) {
-            probe(file, numbers);
+            probe(file, keyOrder);
         }
         for (int level = 1; level < IndexVersion.LEVELS; level++) {
-            probeSorted(version.level(level), 0, numbers.length);
+            probeSorted(version.level(level), 0, keyOrder.length);
         }
     }
 
     /**
-     * Asks files that are sorted by key about the keys {@code numbers[from, to)}. It halves the files and divides the
-     * keys between the halves, so each file gets all its keys at once.
+     * Probes the sorted, disjoint SSTables of one level for the keys {@code keyOrder[from, to)}. It recursively halves
+     * the files and partitions the keys between the halves, so each file is probed once, with all its keys.
      */
     private void probeSorted(List<SstableInfo> files, int from, int to) {
         if (from == to
@@ -85,7 +92,7 @@ public final class AbsentKeyFilter {
             return;
         }
         if (files.size() == 1) {
-            probe(files.get(0), Arrays.copyOfRange(numbers, from, to));
+            probe(files.get(0), Arrays.copyOfRange(keyOrder, from, to));
             return;
         }
         int half = files.size() / 2;
@@ -95,15 +102,15 @@ public final class AbsentKeyFilter {
     }
 
     /**
-     * Moves the keys below a pivot to the front of {@code numbers[from, to)}, and returns where they end. The processor
-     * cannot guess the comparisons of random keys, so no branch depends on them.
+     * Moves the keys below a pivot to the front of {@code keyOrder[from, to)}, and returns the position after them. The
+     * loop is branch-free, because the CPU cannot predict comparisons of random keys.
      */
     private int partition(int from, int to, byte[] pivot) {
         int end = from;
         for (int i = from; i < to; i++) {
-            int number = numbers[i];
-            numbers[i] = numbers[end];
-            numbers[end] = number;
+            int number = keyOrder[i];
+            keyOrder[i] = keyOrder[end];
+            keyOrder[end] = number;
             end += compare(indexKeys[number], pivot) >>> (Integer.SIZE - 1);
         }
         return end;
@@ -113,12 +120,12 @@ public final class AbsentKeyFilter {
         return KeyBytes.compare(one, 0, one.length, other, 0, other.length);
     }
 
-    private void probe(SstableInfo file, int[] asked) {
+    private void probe(SstableInfo file, int[] keyPositions) {
         try (SharedSstable shared = index.acquire(file)) {
-            shared.table().markPossible(hashes, asked, possible);
+            shared.table().markPossible(hashes, keyPositions, possible);
         } catch (IOException e) {
-            // The caller now looks each of these keys up, and that reports the damage.
-            Arrays.stream(asked).forEach(number -> possible[number] = true);
+            // Report the keys as possibly present. The caller then looks each one up, which raises the error.
+            Arrays.stream(keyPositions).forEach(number -> possible[number] = true);
         }
     }
 }

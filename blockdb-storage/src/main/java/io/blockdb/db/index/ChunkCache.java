@@ -9,33 +9,36 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The {@link LedgerChunk}s that were used last. Chunks contain erasable values, so those are dropped after each erasure
- * ({@link #forgetErasableValues}).
+ * Caches the recently used {@link LedgerChunk}s, so that scans of different tables share their ledger reads. A chunk
+ * can contain erasable values, so such chunks are dropped after each erasure ({@link #forgetErasableValues}).
  *
- * <p>Threading: any thread. No lock is held during a read, so two threads may read the same blocks at once.
+ * <p>Threading: thread-safe. No lock is held during a ledger read, so two threads may read the same blocks at once.
  */
 final class ChunkCache {
-    /** This many bytes of consecutive chunks stay in the cache together, also while a few other scans run. */
+    /**
+     * The size of the run of consecutive chunks that a shared scan reads per round. The cache holds eight such windows,
+     * so one stays cached while a few other scans run.
+     */
     static final long WINDOW_BYTES = 1 << 20;
 
     private static final long BYTES_MAX = 8 * WINDOW_BYTES;
 
-    /** The limit of {@link #firstSequences}, enough for a cache full of small chunks. */
+    /** The memory limit of {@link #firstSequences}: enough for a cache that is full of small chunks. */
     private static final long HEIGHTS_BYTES_MAX = 1 << 20;
 
     /**
-     * A read continues the chunk before it if it begins up to this many entries later. Finding a block costs more than
-     * reading some small ones, and the next scan probably wants those.
+     * If a requested sequence lies at most this many entries after a cached chunk, reading continues from the end of
+     * that chunk. Locating a block costs more than reading some small ones, and the next scan probably needs those.
      */
     private static final long NEAR_ENTRIES = 2000;
 
     private final Ledger ledger;
     private final SortedCache<LedgerChunk> bySequence;
 
-    /** The first sequence of each chunk, by its first height. It may name chunks that were evicted. */
+    /** Maps the height of each chunk's first block to the chunk's first sequence. It may still list evicted chunks. */
     private final SortedCache<Long> firstSequences;
 
-    /** How often {@link #forgetErasableValues} was called. */
+    /** The number of calls of {@link #forgetErasableValues}. It detects an erasure that raced with a read. */
     @GuardedBy("this")
     private long erasures;
 
@@ -46,9 +49,9 @@ final class ChunkCache {
     }
 
     /**
-     * A chunk that has a sequence.
+     * Returns the chunk that contains a sequence, and reads it from the ledger if it is not cached.
      *
-     * @param end a read goes no further than the block before this sequence
+     * @param end the exclusive end of the sequences needed. Blocks that begin at or after it are not read
      */
     LedgerChunk chunkOf(long sequence, long end) throws IOException {
         assert sequence < end : sequence + " " + end;
@@ -64,7 +67,7 @@ final class ChunkCache {
         return chunk;
     }
 
-    /** The block of a height, if a chunk in the cache has it. */
+    /** Returns the block at a height, or null if no cached chunk contains it. */
     @Nullable
     LedgerBlock blockAt(long height) {
         Long sequence = firstSequences.floor(height);
@@ -76,7 +79,11 @@ final class ChunkCache {
         return erasures;
     }
 
-    /** @param erasuresBefore {@link #erasures} before the read. A later erasure may have overwritten what was read */
+    /**
+     * Caches a chunk, unless it has erasable values and an erasure may have overwritten them since the read began.
+     *
+     * @param erasuresBefore the value of {@link #erasures} before the chunk was read
+     */
     private synchronized void add(LedgerChunk chunk, long erasuresBefore) {
         if (erasures == erasuresBefore || !chunk.hasErasableValues()) {
             firstSequences.put(chunk.firstHeight(), chunk.firstSequence(), Long.BYTES);

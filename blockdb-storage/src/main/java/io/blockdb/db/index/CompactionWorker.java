@@ -36,11 +36,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Picks and merges compactions, one at a time, beside the flushes of {@link IndexMaintenance}. It never writes the
- * manifest: it hands each result to the maintenance thread, and waits until that has applied it to the current version.
- * Flushes only add newer files to level 0, so the inputs of a compaction stay valid meanwhile.
+ * Picks and runs compactions, one at a time, concurrently with the flushes of {@link IndexMaintenance}. It never writes
+ * the manifest: it hands each result to the maintenance thread, and waits until that thread has applied it to the
+ * current version. Flushes only add newer files to level 0, so the inputs of a compaction stay valid meanwhile.
  *
- * <p>Threading: the steps of {@link #duty} run on a thread other than the maintenance thread; all else from any thread.
+ * <p>Threading: the background task ({@link #duty}) must not run on the maintenance thread. Any thread may call the
+ * non-private methods.
  */
 final class CompactionWorker {
     private static final Logger LOG = LoggerFactory.getLogger(CompactionWorker.class);
@@ -48,7 +49,10 @@ final class CompactionWorker {
     private static final Duration FIRST_PAUSE = Duration.ofMillis(10);
     private static final Duration PAUSE_MAX = Duration.ofSeconds(30);
 
-    /** How often a compaction that lacks space looks again. That is one cheap call, and health recovers with it. */
+    /**
+     * The interval at which a compaction that lacks disk space checks again. The check is one cheap call, and the
+     * health status recovers as soon as it succeeds.
+     */
     private static final Duration SPACE_CHECK_INTERVAL = Duration.ofMillis(250);
 
     private final FileSystem fileSystem;
@@ -69,18 +73,22 @@ final class CompactionWorker {
     @GuardedBy("this")
     private double progress;
 
-    /** The owner of the manifest. */
+    /** The component that writes the manifest and allocates file numbers: {@link IndexMaintenance}. */
     interface Owner {
         long newFileNumber();
 
         /**
-         * Applies a change to the current version on the maintenance thread, and waits until readers have the result.
+         * Applies a change to the current version on the maintenance thread, and waits until the new version is visible
+         * to readers.
          *
          * @throws CancellationException if maintenance has stopped. The change was then not applied
          */
         void apply(UnaryOperator<IndexVersion> change) throws IOException;
 
-        /** Ends all background work after a failure that must not be retried. */
+        /**
+         * Stops the index's background tasks and makes the database read-only, after a failure that must not be
+         * retried.
+         */
         void end(Throwable cause);
     }
 
@@ -156,22 +164,22 @@ final class CompactionWorker {
         return StepResult.MORE;
     }
 
-    private boolean isReadOften(IndexVersion of) {
+    private boolean isReadOften(IndexVersion version) {
         LiveSstables live = index.state().tables();
-        return live.version() == of && live.isReadOften();
+        return live.version() == version && live.isReadOften();
     }
 
     /**
-     * Null if the disk has enough space for the result, and as much again for the writes that come in meanwhile. If
-     * not, the compaction is postponed, which loses nothing. Without that second part, writes would be refused until
-     * the compaction deletes its input.
+     * Returns a message if the disk is too full for a compaction, and otherwise null. A compaction needs space for its
+     * output, and as much again for the writes that arrive meanwhile, which would otherwise be rejected until the
+     * inputs are deleted. Postponing a compaction loses nothing.
      */
     private @Nullable String shortageFor(Compaction compaction) throws IOException {
         long needed = 2 * compaction.inputBytes() + index.unflushedBytes() + diskReserve;
         long usable = fileSystem.usableSpace(directory, needed);
-        boolean room = usable >= needed;
-        index.setCompactionBlocked(!room || duty.keepsFailing());
-        return room
+        boolean hasSpace = usable >= needed;
+        index.setCompactionBlocked(!hasSpace || duty.keepsFailing());
+        return hasSpace
                 ? null
                 : "too little disk space: " + usable + " bytes are free, " + needed
                         + " are needed; reads become slower until there is more";
@@ -185,7 +193,7 @@ final class CompactionWorker {
             outputs = merge(compaction);
             commit(compaction, outputs);
         } catch (CancellationException e) {
-            // After any other failure of the commit, a manifest on the disk may name the outputs.
+            // Delete the outputs only after a cancellation. After any other failure, a manifest on disk may list them.
             outputs.forEach(file -> index.sstables().deleteFile(file.fileNumber()));
             throw e;
         } finally {
@@ -211,7 +219,7 @@ final class CompactionWorker {
 
     private void commit(Compaction compaction, List<SstableInfo> outputs) throws IOException {
         owner.apply(current -> {
-            setRunning(null); // The next backlog is that of the new version.
+            setRunning(null); // From now on, compute the backlog from the new version alone.
             return compaction.applyTo(current, outputs);
         });
         compactions.incrementAndGet();
@@ -222,7 +230,10 @@ final class CompactionWorker {
         progress = 0;
     }
 
-    /** Called between the entries of a merge. Returns whether it must stop. */
+    /**
+     * Publishes the progress of the running merge, which calls this between entries. Returns whether the merge must
+     * stop.
+     */
     private synchronized boolean reportProgress() {
         duty.progress();
         progress = job.progress();
@@ -230,12 +241,14 @@ final class CompactionWorker {
         return duty.isCancelled();
     }
 
-    /** Tells the write throttle how far compaction is behind. */
+    /** Reports the current compaction backlog to the index, where it drives the write throttle. */
     synchronized void reportBacklog() {
         index.setCompactionBacklog(CompactionBacklog.of(index.compactionOptions(), version(), running, progress));
     }
 
-    /** Reads all SSTables once, to add the expiries to a manifest of version 1. */
+    /**
+     * Builds the {@link ExpiryIndex} for a manifest of format version 1, which lacks it, by reading all SSTables once.
+     */
     private StepResult findExpiries() throws IOException {
         ExpiryIndex expiries = new ExpiryIndex();
         Set<SstableInfo> read = new HashSet<>();
@@ -249,7 +262,7 @@ final class CompactionWorker {
                     duty.progress();
                 }
             }
-            // A flush may have added a file meanwhile.
+            // If a flush has added a file meanwhile, change nothing, and read that file in the next pass.
             owner.apply(current -> read.containsAll(current.files()) ? current.withExpiries(expiries) : current);
         }
         return StepResult.MORE;
@@ -267,9 +280,9 @@ final class CompactionWorker {
         }
     }
 
-    /** Bytes of a version's SSTables that wait to be compacted. */
-    long debt(IndexVersion of) {
-        return Math.max(picker.compactionDebt(of), isReadOften(of) ? of.totalBytes(0) : 0);
+    /** Returns the compaction debt of a version: the SSTable bytes that wait to be compacted. */
+    long debt(IndexVersion version) {
+        return Math.max(picker.compactionDebt(version), isReadOften(version) ? version.totalBytes(0) : 0);
     }
 
     long compactions() {

@@ -9,21 +9,28 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys that a cursor skips on its way to the next present key. If there are many, the cursor jumps over those that
- * {@link DeadRanges} knows, and the others are remembered there.
+ * Speeds up one cursor's way over a run of dead (deleted or expired) keys. The cursor reports each dead key that it
+ * passes. The skipper lets it jump over the ranges that {@link DeadRanges} has recorded, and records long new runs
+ * there.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class DeadKeySkipper implements Closeable {
-    /** The dead ranges are consulted after this many keys, and again after each {@link #ASK_EVERY}. */
-    private static final int ASK_FIRST = 4;
+    /**
+     * {@link DeadRanges} is first searched at this many dead keys in a row, and then after every
+     * {@link #LOOKUP_INTERVAL} more.
+     */
+    private static final int FIRST_LOOKUP_AT = 4;
 
-    private static final int ASK_EVERY = 64;
+    private static final int LOOKUP_INTERVAL = 64;
 
-    /** A shorter run is not worth remembering, unless it continues a remembered one. */
+    /** The minimum number of dead keys in a row that is worth recording, unless the run continues a recorded range. */
     private static final int KEYS_MIN = 64;
 
-    /** The most keys that are watched at once. A put among watched keys discards all of them. */
+    /**
+     * The maximum number of keys per recorded range. A concurrent write into a range discards all of it, so long runs
+     * are recorded in pieces.
+     */
     private static final int KEYS_MAX = 4096;
 
     private final LsmIndex index;
@@ -33,23 +40,29 @@ public final class DeadKeySkipper implements Closeable {
     private final TableName table;
     private final boolean forward;
 
-    /** Where the watched keys begin, as the bound of a range. */
+    /**
+     * The index key at which the tracked run begins: its lower bound when moving forward, and otherwise its upper
+     * bound.
+     */
     private byte[] start = {};
 
     private byte @Nullable [] first;
     private byte @Nullable [] last;
-    private long keys;
-    private long newest = -1;
-    private long expired;
+    private long keyCount;
+    private long newestSequence = -1;
+    private long latestExpiry;
 
     private DeadRanges.@Nullable PutTracker tracker;
     private boolean canWatch = true;
 
     /**
-     * @param newestCovered the newest memtable that the cursor covers
-     * @param visible the first sequence that the cursor does not see
-     * @param timeMicros the cursor does not see what has expired at this time
-     * @param forward whether the cursor moves forward
+     * Creates a skipper for one cursor.
+     *
+     * @param newestCovered the newest memtable that the cursor reads
+     * @param visible the entry count of the cursor's snapshot, which is the first sequence that it does not see
+     * @param timeMicros the time of the snapshot, in microseconds since the epoch; entries that have expired by then
+     *     are dead
+     * @param forward whether the cursor moves in ascending key order
      */
     public DeadKeySkipper(
             LsmIndex index, Memtable newestCovered, long visible, long timeMicros, TableName table, boolean forward) {
@@ -66,14 +79,15 @@ public final class DeadKeySkipper implements Closeable {
     }
 
     /**
-     * Adds a skipped key.
+     * Reports a dead key that the cursor has passed.
      *
-     * @param sequence sequence of the entry that hides the key, which the cursor must see
-     * @param expiredAt when that entry has expired; 0 if it hides the key at any time
-     * @return where the cursor must continue with {@link #seek}, or null to continue with the next key
+     * @param sequence the sequence of the entry that makes the key dead, which must be in the cursor's snapshot
+     * @param expiredAt when that entry expired, in microseconds since the epoch; 0 if it makes the key dead at any
+     *     time, as a delete does
+     * @return the index key to pass to {@link #seek}, or null if the cursor should continue with the next key
      */
     public byte @Nullable [] add(byte[] key, long sequence, long expiredAt) {
-        if (keys % ASK_EVERY == ASK_FIRST - 1) {
+        if (keyCount % LOOKUP_INTERVAL == FIRST_LOOKUP_AT - 1) {
             byte[] indexKey = table.indexKey(key);
             byte[] edge = index.deadRanges().edge(indexKey, visible, timeMicros, forward);
             if (edge != null) {
@@ -84,13 +98,13 @@ public final class DeadKeySkipper implements Closeable {
         byte[] firstKey = first == null ? key : first;
         first = firstKey;
         last = key;
-        keys++;
-        newest = Math.max(newest, sequence);
-        expired = Math.max(expired, expiredAt);
-        if (tracker == null && canWatch && keys == KEYS_MIN) {
+        keyCount++;
+        newestSequence = Math.max(newestSequence, sequence);
+        latestExpiry = Math.max(latestExpiry, expiredAt);
+        if (tracker == null && canWatch && keyCount == KEYS_MIN) {
             return begin(bound(firstKey, !forward));
         }
-        if (tracker != null && keys == KEYS_MAX) {
+        if (tracker != null && keyCount == KEYS_MAX) {
             byte[] end = bound(key, forward);
             remember(end);
             return begin(end);
@@ -98,19 +112,22 @@ public final class DeadKeySkipper implements Closeable {
         return null;
     }
 
-    /** The index key of a key, or the smallest index key after it. */
-    private byte[] bound(byte[] key, boolean behind) {
+    /** Returns the index key of {@code key} or, if {@code after} is true, the smallest index key above it. */
+    private byte[] bound(byte[] key, boolean after) {
         byte[] indexKey = table.indexKey(key);
-        return behind ? DeadRanges.behind(indexKey) : indexKey;
+        return after ? DeadRanges.behind(indexKey) : indexKey;
     }
 
-    /** Begins a range at a bound. The cursor must seek that bound next. */
+    /**
+     * Begins to track a new run at a bound, and returns that bound. The cursor must seek to it next, so that it sees
+     * all writes from before the tracking began.
+     */
     private byte[] begin(byte[] bound) {
         close();
         start = bound;
         if (canWatch) {
             DeadRanges.PutTracker begun = index.deadRanges().watch(bound);
-            // The cursor does not see entries of a newer memtable.
+            // The cursor would miss writes in a newer memtable, so it must not record ranges once there is one.
             canWatch = index.state().active() == newestCovered;
             if (canWatch) {
                 tracker = begun;
@@ -121,19 +138,19 @@ public final class DeadKeySkipper implements Closeable {
         return bound;
     }
 
-    /** Moves the entries to the bound that {@link #add} returned. */
+    /** Positions a cursor at the bound that {@link #add} returned. Returns whether the cursor is at an entry. */
     public boolean seek(EntryCursor entries, byte[] bound) throws IOException {
         if (!table.isPrefixOf(bound, 0, bound.length)) {
-            return false; // After the last key of the table.
+            return false; // The bound lies after the last key of the table.
         }
         byte[] key = Arrays.copyOfRange(bound, table.indexPrefixLength(), bound.length);
         return forward ? entries.seek(key, Long.MAX_VALUE) : entries.seekBefore(key, Long.MAX_VALUE);
     }
 
     /**
-     * Ends the run.
+     * Ends the run of dead keys, and records it in {@link DeadRanges} if it was being tracked.
      *
-     * @param next the key that the cursor has reached, or null if there is none
+     * @param next the key at which the cursor has stopped, or null if it has run out of keys
      */
     public void end(byte @Nullable [] next) {
         byte[] lastKey = last;
@@ -147,18 +164,18 @@ public final class DeadKeySkipper implements Closeable {
         close();
     }
 
-    /** Remembers the keys between the start and a bound, if they were watched. */
+    /** Records the keys between {@link #start} and a bound as a dead range, if writes to them were being tracked. */
     private void remember(byte[] bound) {
         DeadRanges.PutTracker begun = tracker;
-        if (begun != null && keys > 0) {
+        if (begun != null && keyCount > 0) {
             tracker = null;
             byte[] from = forward ? start : bound;
             byte[] to = forward ? bound : start;
-            index.deadRanges().end(begun, new DeadRanges.Range(from, to, newest, expired, keys));
+            index.deadRanges().end(begun, new DeadRanges.Range(from, to, newestSequence, latestExpiry, keyCount));
         }
     }
 
-    /** Ends the run. Keys that were not remembered yet are discarded. */
+    /** Abandons the run of dead keys, without recording the part that is not recorded yet. */
     @Override
     public void close() {
         DeadRanges.PutTracker begun = tracker;
@@ -166,7 +183,7 @@ public final class DeadKeySkipper implements Closeable {
             tracker = null;
             index.deadRanges().end(begun);
         }
-        if (keys > 0) {
+        if (keyCount > 0) {
             clear();
         }
     }
@@ -174,8 +191,8 @@ public final class DeadKeySkipper implements Closeable {
     private void clear() {
         first = null;
         last = null;
-        keys = 0;
-        newest = -1;
-        expired = 0;
+        keyCount = 0;
+        newestSequence = -1;
+        latestExpiry = 0;
     }
 }

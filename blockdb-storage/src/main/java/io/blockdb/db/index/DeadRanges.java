@@ -11,48 +11,52 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Remembers ranges in which every key is deleted or expired, so that a cursor can jump over them. The index keeps the
- * history of such keys for good. Without the ranges, finding the first key of a queue would mean stepping over every
- * key that was ever removed from it.
+ * An in-memory cache of key ranges in which every key is dead (deleted or expired), so that cursors can jump over them.
+ * The index never drops tombstones. Without this cache, finding the first key of a table that is used as a queue would
+ * step over every key ever removed from it.
  *
- * <p>In a range, the newest entry of each key hides the key. A range is valid until one of its keys is written. Then
- * that key is cut out of the range, before readers see the write. A view can use a range if it sees the newest entries
- * of all keys in it, and if its time is after the expiry of those that expire.
+ * <p>In a range, the newest entry of each key is a tombstone or has expired. When a key is written, it is cut out of
+ * its range before readers see the write. A snapshot can use a range if it includes the newest entries of all its keys,
+ * and if its time is at or after all their expiry times.
  *
- * <p>A delete counts as a put here. It can reach a key that has expired for a cursor, but not yet by the clock of its
- * proposer. The conditions of a batch rely on {@link Range#newest}, and must see that delete on every member.
+ * <p>A delete cuts its key out just as a put does. A delete can be accepted for a key that has expired for a cursor,
+ * but not yet by the clock of the proposer. The conditions of a batch rely on {@link Range#newest}, and must see that
+ * delete on every member.
  *
- * <p>A cursor finds a range by stepping over it ({@code DeadRun}). Keys may be put at the same time, so the cursor
- * first registers a watch. Later puts are compared with what the cursor finds; earlier puts are visible to the cursor.
- * To guarantee this, the committer inserts all entries of a block and then calls {@link #inUse}, and the cursor calls
- * {@link #watch} and then seeks. Both have a full fence in between, so at least one of the two sees what the other did.
+ * <p>A cursor discovers a range by stepping over it ({@link DeadKeySkipper}). Keys may be written concurrently, so the
+ * cursor first registers a {@link PutTracker}. Later writes are checked against the range that the cursor finds, and
+ * earlier writes are visible to the cursor. To guarantee this, the committer inserts all entries of a block and then
+ * calls {@link #inUse}, while the cursor calls {@link #watch} and then seeks. Both have a full fence in between, as in
+ * Dekker's algorithm, so at least one sees what the other did.
  *
- * <p>Correctness never depends on a range being remembered. Memory is bounded by the number of ranges and the length of
- * their keys.
+ * <p>Correctness never depends on a range being cached. Memory is bounded by limits on the number of ranges and the
+ * length of their keys.
  *
- * <p>Threading: any thread. Readers take no lock.
+ * <p>Threading: thread-safe. Lookups take no lock.
  */
 public final class DeadRanges {
     private static final int RANGES_MAX = 1024;
 
-    /** Ranges with longer keys as bounds are not remembered. */
+    /** The longest bound of a range that is recorded, in bytes. */
     private static final int KEY_LENGTH_MAX = 4 << 10;
 
-    /** Sorted and not overlapping. Replaced as a whole. */
+    /** The dead ranges, sorted and disjoint. The array is copied on write, so readers need no lock. */
     private volatile Range[] ranges = {};
 
-    /** Whether there are ranges or watches. */
+    /**
+     * Whether any range is recorded or any cursor is tracking writes. If not, the committer need not report its writes.
+     */
     private volatile boolean inUse;
 
     @GuardedBy("this")
-    private final List<PutTracker> watches = new ArrayList<>();
+    private final List<PutTracker> trackers = new ArrayList<>();
 
     /**
-     * A range of index keys.
+     * A range of index keys that are all deleted or expired.
      *
      * @param from lower bound, inclusive
      * @param to upper bound, exclusive
-     * @param newest the highest sequence among the entries that hide the keys
+     * @param newest the highest sequence among the entries that make the keys dead
      * @param expired the latest expiry time among these entries, in microseconds since the Unix epoch; 0 if all are
      *     deletes
      * @param keys approximate number of keys
@@ -72,12 +76,15 @@ public final class DeadRanges {
         }
     }
 
-    /** The puts since a cursor started at a key: only the nearest one on each side. */
+    /**
+     * Tracks the writes that happen while a cursor steps over dead keys. It keeps only the nearest written key on each
+     * side of the cursor's starting point.
+     */
     public static final class PutTracker {
         private final byte[] start;
         private byte @Nullable [] putBefore;
-        private byte @Nullable [] putAtOrBehind;
-        private boolean spoilt;
+        private byte @Nullable [] putAtOrAfter;
+        private boolean invalidated;
 
         private PutTracker(byte[] start) {
             this.start = start;
@@ -87,71 +94,86 @@ public final class DeadRanges {
             if (Arrays.compareUnsigned(indexKey, start) < 0) {
                 putBefore = putBefore == null || Arrays.compareUnsigned(indexKey, putBefore) > 0 ? indexKey : putBefore;
             } else {
-                putAtOrBehind = putAtOrBehind == null || Arrays.compareUnsigned(indexKey, putAtOrBehind) < 0
+                putAtOrAfter = putAtOrAfter == null || Arrays.compareUnsigned(indexKey, putAtOrAfter) < 0
                         ? indexKey
-                        : putAtOrBehind;
+                        : putAtOrAfter;
             }
         }
 
-        /** Whether no key was put into a range that begins or ends at the start. */
+        /**
+         * Returns whether no tracked write has hit a range. The range must begin or end at the tracker's starting
+         * point.
+         */
         private boolean isUntouched(Range range) {
-            return !spoilt
+            return !invalidated
                     && (putBefore == null || Arrays.compareUnsigned(putBefore, range.from) < 0)
-                    && (putAtOrBehind == null || Arrays.compareUnsigned(putAtOrBehind, range.to) >= 0);
+                    && (putAtOrAfter == null || Arrays.compareUnsigned(putAtOrAfter, range.to) >= 0);
         }
     }
 
-    /** Whether the committer must call {@link #inserted}. Call this after all entries of a block were inserted. */
+    /**
+     * Returns whether the committer must report a block's entries to {@link #inserted}. Call this after all of them are
+     * in the memtable.
+     */
     public boolean inUse() {
         VarHandle.fullFence();
         return inUse;
     }
 
-    /** Handles an inserted entry, before readers see it. */
+    /** Reports a written key, which cuts it out of any dead range. Call this before the entry is published. */
     public void inserted(TableName table, byte[] key) {
         put(table.indexKey(key));
     }
 
     private synchronized void put(byte[] indexKey) {
-        watches.forEach(tracker -> tracker.put(indexKey));
+        trackers.forEach(tracker -> tracker.put(indexKey));
         Range[] now = ranges;
-        int at = firstEndingBehind(now, indexKey);
+        int at = firstEndingAfter(now, indexKey);
         if (at < now.length && Arrays.compareUnsigned(now[at].from, indexKey) <= 0) {
             replace(indexKey, behind(indexKey), null);
-            inUse = ranges.length > 0 || !watches.isEmpty();
+            inUse = ranges.length > 0 || !trackers.isEmpty();
         }
     }
 
-    /** Forgets all ranges, because entries were added that nobody named. Cursors that watch now remember nothing. */
+    /**
+     * Drops all ranges, because the index has gained entries that were not reported to {@link #inserted}. The cursors
+     * that are now tracking writes record nothing.
+     */
     synchronized void forget() {
         ranges = new Range[0];
-        watches.forEach(tracker -> tracker.spoilt = true);
-        inUse = !watches.isEmpty();
+        trackers.forEach(tracker -> tracker.invalidated = true);
+        inUse = !trackers.isEmpty();
     }
 
-    /** The smallest index key that is greater. */
+    /** Returns the immediate successor of an index key: the key with a zero byte appended. */
     public static byte[] behind(byte[] indexKey) {
         return Arrays.copyOf(indexKey, indexKey.length + 1);
     }
 
-    /** Starts watching puts. The caller must then seek the start. What it finds from there can be remembered. */
+    /**
+     * Starts tracking writes for a cursor, which must then seek to {@code start}. The dead keys that it finds from
+     * there can be recorded.
+     */
     public PutTracker watch(byte[] start) {
         PutTracker tracker = new PutTracker(start);
         synchronized (this) {
-            watches.add(tracker);
+            trackers.add(tracker);
             inUse = true;
         }
         VarHandle.fullFence();
         return tracker;
     }
 
-    /** Ends a watch without remembering anything. */
+    /** Stops tracking writes for a cursor, without recording a range. */
     public synchronized void end(PutTracker tracker) {
-        watches.remove(tracker);
-        inUse = ranges.length > 0 || !watches.isEmpty();
+        trackers.remove(tracker);
+        inUse = ranges.length > 0 || !trackers.isEmpty();
     }
 
-    /** Ends a watch and remembers the range found, unless a key was put into it meanwhile. */
+    /**
+     * Stops tracking writes for a cursor, and records the dead range that it found, unless a key in the range was
+     * written meanwhile.
+     */
     public synchronized void end(PutTracker tracker, Range found) {
         if (tracker.isUntouched(found) && found.from.length <= KEY_LENGTH_MAX && found.to.length <= KEY_LENGTH_MAX) {
             replace(found.from, found.to, found);
@@ -160,16 +182,16 @@ public final class DeadRanges {
     }
 
     /**
-     * Finds the end of the hidden keys around an index key: the upper bound when moving forward, the lower bound when
-     * moving backward. Returns null if it is not known.
+     * Returns the far end of the dead keys around an index key: the exclusive upper bound when moving forward, and the
+     * inclusive lower bound when moving backward. Returns null if no range that the snapshot can use contains the key.
      *
-     * @param visible the first sequence that the cursor does not see
-     * @param timeMicros the cursor does not see what has expired at this time
+     * @param visible the entry count of the cursor's snapshot, which is the first sequence that it does not see
+     * @param timeMicros the time of the snapshot, in microseconds since the epoch
      */
     public byte @Nullable [] edge(byte[] indexKey, long visible, long timeMicros, boolean forward) {
         Predicate<Range> hidden = range -> range.newest < visible && range.expired <= timeMicros;
         Range[] now = ranges;
-        int at = now.length == 0 ? 0 : firstEndingBehind(now, indexKey);
+        int at = now.length == 0 ? 0 : firstEndingAfter(now, indexKey);
         if (at == now.length || Arrays.compareUnsigned(now[at].from, indexKey) > 0 || !hidden.test(now[at])) {
             return null;
         }
@@ -185,7 +207,7 @@ public final class DeadRanges {
         return now[at].from;
     }
 
-    private static int firstEndingBehind(Range[] ranges, byte[] indexKey) {
+    private static int firstEndingAfter(Range[] ranges, byte[] indexKey) {
         int low = 0;
         int high = ranges.length;
         while (low < high) {
@@ -199,11 +221,13 @@ public final class DeadRanges {
         return low;
     }
 
-    /** Removes the keys between two bounds from all ranges, and inserts a new range there if one is given. */
+    /**
+     * Removes the keys in {@code [from, to)} from all ranges, and inserts {@code replacement} there unless it is null.
+     */
     @GuardedBy("this")
-    private void replace(byte[] from, byte[] to, @Nullable Range by) {
+    private void replace(byte[] from, byte[] to, @Nullable Range replacement) {
         List<Range> before = Arrays.asList(ranges);
-        int begin = firstEndingBehind(ranges, from);
+        int begin = firstEndingAfter(ranges, from);
         int end = begin;
         while (end < before.size() && Arrays.compareUnsigned(before.get(end).from, to) < 0) {
             end++;
@@ -218,16 +242,17 @@ public final class DeadRanges {
             changed.add(before.get(end - 1).part(to, before.get(end - 1).to));
         }
         changed.addAll(before.subList(end, before.size()));
-        if (by != null) {
-            changed.add(at, by);
+        if (replacement != null) {
+            changed.add(at, replacement);
             joinNeighbours(changed, at);
         }
         ranges = (changed.size() > RANGES_MAX ? shrunk(changed) : changed).toArray(new Range[0]);
     }
 
     /**
-     * Joins a new range with its neighbours, unless they have more than twice as many keys. This keeps the number of
-     * ranges of a queue small. The large ranges keep their old sequences, so that older views can still use them.
+     * Merges the new range at position {@code at} with adjacent ranges, unless they have more than twice as many keys.
+     * So a table that is used as a queue needs few ranges, while the large ones keep their old sequences and stay
+     * usable for older snapshots.
      */
     private static void joinNeighbours(List<Range> all, int at) {
         Range joined = all.get(at);
@@ -250,7 +275,10 @@ public final class DeadRanges {
         all.add(begin, joined);
     }
 
-    /** Joins all adjacent ranges. If there are still too many, keeps those with the most keys. */
+    /**
+     * Merges all adjacent ranges. If more than half of {@link #RANGES_MAX} remain, keeps that many, preferring those
+     * with the most keys.
+     */
     private static List<Range> shrunk(List<Range> all) {
         List<Range> joined = new ArrayList<>();
         for (Range range : all) {

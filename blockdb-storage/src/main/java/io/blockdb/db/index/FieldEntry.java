@@ -6,34 +6,39 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * An entry of a {@link FieldIndex}.
+ * An entry of a secondary index ({@link FieldIndex}) that is buffered for sorting: a key, a value, and the sequence of
+ * the ledger entry from which they were derived.
  *
- * <p>Threading: immutable, if nobody changes the arrays.
+ * <p>Threading: immutable, provided that nobody changes the arrays.
  */
 final class FieldEntry {
-    /** By key; the newest entry of a key comes first. */
+    /** Orders entries by ascending key, and then by descending sequence. */
     private static final Comparator<FieldEntry> ORDER = (a, b) -> {
         int order = Arrays.compareUnsigned(a.pair.head(), b.pair.head());
         order = order != 0 ? order : Arrays.compareUnsigned(a.pair.tail(), b.pair.tail());
         return order != 0 ? order : Long.compare(b.sequence, a.sequence);
     };
 
-    private static final int NUMBER_BITS = 20;
-    private static final long NUMBER = (1L << NUMBER_BITS) - 1;
+    private static final int POSITION_BITS = 20;
+    private static final long POSITION_MASK = (1L << POSITION_BITS) - 1;
 
-    /** Memory of the objects of an entry, while it is sorted. */
+    /** The estimated heap bytes of an entry's objects while it is sorted, without its key and value. */
     private static final int OVERHEAD = 120;
 
     private final IndexKeys.Pair pair;
     private final long sequence;
 
     /**
-     * The second to ninth byte of the key as a number. The first byte is left out: where it differs, the second one
-     * does too, in the same direction ({@link IndexKeys}).
+     * An abbreviated key for fast sorting: the second to ninth byte of the key, as a number. The first byte is omitted,
+     * because where it differs, the second one does too, in the same direction ({@link IndexKeys}).
      */
-    private final long beginning;
+    private final long abbreviatedKey;
 
-    /** @param sequence of the entry of the ledger for which it stands */
+    /**
+     * Creates an entry.
+     *
+     * @param sequence the sequence of the ledger entry that is indexed
+     */
     FieldEntry(IndexKeys.Pair pair, long sequence) {
         this.pair = pair;
         this.sequence = sequence;
@@ -44,10 +49,10 @@ final class FieldEntry {
             int next = i < head.length ? head[i] : i - head.length < tail.length ? tail[i - head.length] : 0;
             first = first << Byte.SIZE | (next & 0xff);
         }
-        this.beginning = first;
+        this.abbreviatedKey = first;
     }
 
-    /** The key, in a new array. */
+    /** Returns the key in a new array. */
     byte[] key() {
         return pair.key();
     }
@@ -60,38 +65,39 @@ final class FieldEntry {
         return pair.value();
     }
 
-    /** An upper bound for its size in a buffer, in a memtable and in a file. */
+    /** Returns an upper bound for the bytes that the entry takes in a buffer, a memtable or an SSTable. */
     int bytes() {
         return OVERHEAD + pair.head().length + pair.tail().length + pair.value().length;
     }
 
     /**
-     * The entries in order. Sorts numbers that are made of the beginnings and of the places of the entries,
-     * and then compares only keys that begin alike. This takes a quarter of the time of comparing all keys.
+     * Returns the entries sorted by key and descending sequence. It first sorts primitive longs that combine each
+     * abbreviated key with the entry's position, and then compares full keys only among ties. This takes a quarter of
+     * the time of comparing all keys.
      */
     static FieldEntry[] sorted(List<FieldEntry> entries) {
         FieldEntry[] all = entries.toArray(new FieldEntry[0]);
-        if (all.length > NUMBER) {
+        if (all.length > POSITION_MASK) {
             Arrays.sort(all, ORDER);
             return all;
         }
         long same = -1;
         long any = 0;
         for (FieldEntry entry : all) {
-            same &= entry.beginning;
-            any |= entry.beginning;
+            same &= entry.abbreviatedKey;
+            any |= entry.abbreviatedKey;
         }
         int common = Math.min(Long.numberOfLeadingZeros(same ^ any), Long.SIZE - 1);
-        long[] numbers = new long[all.length];
-        for (int i = 0; i < numbers.length; i++) {
-            numbers[i] = (all[i].beginning << common & ~NUMBER | i) ^ Long.MIN_VALUE;
+        long[] sortKeys = new long[all.length];
+        for (int i = 0; i < sortKeys.length; i++) {
+            sortKeys[i] = (all[i].abbreviatedKey << common & ~POSITION_MASK | i) ^ Long.MIN_VALUE;
         }
-        Arrays.sort(numbers);
+        Arrays.sort(sortKeys);
         FieldEntry[] sorted = new FieldEntry[all.length];
         int begin = 0;
-        for (int i = 0; i < numbers.length; i++) {
-            sorted[i] = all[(int) (numbers[i] & NUMBER)];
-            if (numbers[i] >> NUMBER_BITS != numbers[begin] >> NUMBER_BITS) {
+        for (int i = 0; i < sortKeys.length; i++) {
+            sorted[i] = all[(int) (sortKeys[i] & POSITION_MASK)];
+            if (sortKeys[i] >> POSITION_BITS != sortKeys[begin] >> POSITION_BITS) {
                 Arrays.sort(sorted, begin, i, ORDER);
                 begin = i;
             }

@@ -30,19 +30,20 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An index that users have declared: memtables and SSTables of its own, in a directory of its own. Its manifest says
- * which part of the ledger it contains, so it continues there after a crash. It can be deleted at any time.
+ * The storage of one secondary index: a separate LSM tree with its own memtables, SSTables and directory. Its manifest
+ * records up to which point it covers the ledger, and indexing resumes there after a crash. Its files are derived, and
+ * can be deleted at any time.
  *
- * <p>Its entries are never changed. They stand for entries of the ledger, with the same sequence. Whoever reads them
- * checks whether that entry is still the newest of its key.
+ * <p>An index entry is never updated. It has the sequence of the ledger entry from which it was derived, and a search
+ * checks whether that ledger entry is still the newest of its key.
  *
- * <p>Threading: one {@link FieldIndexUpdate} at a time adds entries; everything else from any thread.
+ * <p>Threading: one {@link FieldIndexUpdate} at a time adds entries. Any thread may call the other methods.
  */
 public final class FieldIndex implements AutoCloseable {
-    /** An index gets no memtable larger than this. */
+    /** The maximum size of a secondary index's memtable, in bytes. */
     private static final long MEMTABLE_MAX = 16 << 20;
 
-    /** Under heavy load, level 0 collects this many files. */
+    /** The number of level-0 files up to which a compaction can be postponed under heavy load. */
     private static final int BUSY_LEVEL_0_MAX = 24;
 
     private final Path root;
@@ -56,13 +57,19 @@ public final class FieldIndex implements AutoCloseable {
     private final FieldSstableWriter writer;
     private final ObsoleteSstables obsolete;
 
-    /** The number of the manifest that was on disk at the open. */
+    /** The version number of the manifest that was on disk when this index was opened. */
     private final long storedAtOpen;
 
-    /** Held while files are written. It is fair, so that a flush gets its turn between two files of an erasure. */
+    /**
+     * The lock that is held while SSTables or the manifest are written. It is fair, so that a flush can run between two
+     * file rewrites of an erasure.
+     */
     private final Lock files = new ReentrantLock(true);
 
-    /** Used with {@link #files} held, also by the {@link #writer}. */
+    /**
+     * The erased entries that must be kept out of new files. Accessed with the lock {@link #files} held, also by the
+     * {@link #writer}.
+     */
     private final FieldIndexErasures erased = new FieldIndexErasures();
 
     @GuardedBy("files")
@@ -74,29 +81,34 @@ public final class FieldIndex implements AutoCloseable {
     @GuardedBy("files")
     private boolean closed;
 
-    /** The files that the current step has written. The manifest does not name them yet. */
+    /** The SSTables that the running {@link FieldIndexUpdate} has written, and that the manifest does not list yet. */
     @GuardedBy("files")
-    private final List<SstableInfo> ahead = new ArrayList<>();
+    private final List<SstableInfo> uncommitted = new ArrayList<>();
 
-    /** Whether an erasure has deleted these files, so that the step must be repeated. */
+    /**
+     * Whether an erasure has deleted the {@link #uncommitted} SSTables, so that the running update must be repeated.
+     */
     @GuardedBy("files")
-    private boolean aheadLost;
+    private boolean uncommittedLost;
 
-    /** The bytes that {@link #memory} has counted for the memtables; -1 after the close. */
+    /** The memtable bytes that were reported to {@link #memory}; -1 once the index is closed. */
     @GuardedBy("this")
-    private long counted;
+    private long accountedBytes;
 
-    /** Whether the index got parts of values that can be erased. */
+    /** Whether the index has received data from an erasable (salted) value. */
     private volatile boolean salted;
 
-    /** The entries below this sequence were inserted. Only a reader gets ahead of {@link #reached} in this way. */
+    /**
+     * The exclusive end of the sequences that were inserted into the memtables. Only in a read-only database can it
+     * stay ahead of {@link #reached}, after an unfinished update.
+     */
     private volatile long inserted;
 
     private volatile LedgerPoint reached;
     private volatile boolean stopping;
 
     private FieldIndex(
-            Path root, Options options, LsmIndex keys, Ledger ledger, IndexVersion version, long storedAtOpen)
+            Path root, Options options, LsmIndex primary, Ledger ledger, IndexVersion version, long storedAtOpen)
             throws IOException {
         FileSystem fileSystem = options.environment().fileSystem();
         this.root = root;
@@ -104,17 +116,18 @@ public final class FieldIndex implements AutoCloseable {
         this.readOnly = options.readOnly();
         this.obsolete = new ObsoleteSstables(root, disk, readOnly);
         this.memtableMax = Math.min(MEMTABLE_MAX, options.memtableSizeLimit());
-        this.memory = keys.fieldMemory();
+        this.memory = primary.fieldMemory();
         this.ledger = ledger;
         this.version = version;
         this.index = new LsmIndex(
                 options,
-                keys.cache().forAnotherIndex(root, options.openSstablesMax()),
+                primary.cache().forAnotherIndex(root, options.openSstablesMax()),
                 null,
                 version,
                 null,
                 obsolete::delete);
-        // A compaction keeps a hash of each key of the file that it writes, and these keys are short.
+        // Limit the file size, because a compaction keeps a hash of each key of its output in memory, and these keys
+        // are short.
         CompactionOptions compaction = new CompactionOptions(
                 options.compactionThreshold(), Math.min(options.sstableSize(), memory.bufferBytes()));
         this.picker = new CompactionPicker(compaction);
@@ -128,15 +141,17 @@ public final class FieldIndex implements AutoCloseable {
     }
 
     /**
-     * Opens the index in a directory. If its files are missing, damaged or of another history, it begins again.
+     * Opens the secondary index in a directory. If its files are missing, corrupt, outdated or from a divergent
+     * history, it starts empty, to be rebuilt.
      *
      * @param root the directory; need not exist
-     * @param keys the index of all keys, whose memory this one shares
-     * @param besideWriter whether another process writes. Its index may have more blocks than this ledger shows
-     * @param hasTimes whether a field is read as a time
+     * @param primary the primary index, whose page cache and memtable budget this index shares
+     * @param besideWriter whether another process writes to the database. The stored index may then cover more blocks
+     *     than {@code ledger} shows
+     * @param hasTimes whether an indexed field is interpreted as a time
      */
     public static FieldIndex open(
-            Path root, Options options, LsmIndex keys, Ledger ledger, boolean besideWriter, boolean hasTimes)
+            Path root, Options options, LsmIndex primary, Ledger ledger, boolean besideWriter, boolean hasTimes)
             throws IOException {
         FieldIndexFiles disk = new FieldIndexFiles(options.environment().fileSystem(), root, hasTimes);
         IndexVersion stored = disk.stored();
@@ -144,15 +159,15 @@ public final class FieldIndex implements AutoCloseable {
         if (!options.readOnly()) {
             found = disk.begin(found);
         }
-        return new FieldIndex(root, options, keys, ledger, found, stored.number());
+        return new FieldIndex(root, options, primary, ledger, found, stored.number());
     }
 
-    /** Deletes the files of an index that nobody has open. */
+    /** Deletes the files of a secondary index, which must not be open. */
     public static void delete(FileSystem fileSystem, Path root) throws IOException {
         new FieldIndexFiles(fileSystem, root).deleteAll();
     }
 
-    /** The end of the part of the ledger that the index contains. */
+    /** Returns the index's watermark: the ledger point up to which it has all entries, in memory or on disk. */
     public LedgerPoint reached() {
         return reached;
     }
@@ -165,12 +180,18 @@ public final class FieldIndex implements AutoCloseable {
         return readOnly;
     }
 
-    /** False if the index is being closed, or if a reader has no more memory. */
+    /**
+     * Returns whether the index accepts more entries: false if it is being closed, or is read-only and has used up its
+     * memory.
+     */
     public boolean takesMore() {
         return !stopping && !(readOnly && memory.isFull());
     }
 
-    /** Called before the index gets a part of a value that can be erased. */
+    /**
+     * Notes that the index will receive data from an erasable value, so that its files are overwritten before they are
+     * deleted. Call this before adding such data.
+     */
     void getsErasable() {
         salted = true;
     }
@@ -179,9 +200,9 @@ public final class FieldIndex implements AutoCloseable {
         return inserted;
     }
 
-    /** Adds entries to the memtable: all that it lacks below a sequence. */
+    /** Inserts entries into the memtable. They must be all that the index lacks below the sequence {@code end}. */
     void insert(List<FieldEntry> entries, long end) {
-        // A memtable takes neighbouring keys many times faster.
+        // Sort first, because a memtable inserts neighbouring keys many times faster.
         for (FieldEntry entry : FieldEntry.sorted(entries)) {
             byte[] key = entry.key();
             index.insert(ENTRIES, key, 0, key.length, entry.sequence(), EntryLeaf.KIND_PUT, 0, entry.value(), null);
@@ -190,10 +211,13 @@ public final class FieldIndex implements AutoCloseable {
             entries.forEach(entry -> index.deadRanges().inserted(ENTRIES, entry.key()));
         }
         inserted = end;
-        count();
+        accountMemory();
     }
 
-    /** Records that the index has all entries up to a point. Flushes if the background work does not keep up. */
+    /**
+     * Advances the index's watermark to {@code end}, and freezes the memtable if it is full. Flushes in the calling
+     * thread if the background task has fallen behind.
+     */
     public void reach(LedgerPoint end) throws IOException {
         reached = end;
         if (readOnly) {
@@ -207,7 +231,10 @@ public final class FieldIndex implements AutoCloseable {
         }
     }
 
-    /** Whether the memtables would take too much memory if entries were added now. */
+    /**
+     * Returns whether the frozen memtables must be flushed before more entries are added, to stay within the memory
+     * budget.
+     */
     boolean mustFlush() {
         return !readOnly && fullMemtables() > (memory.isTight() ? 0 : 1);
     }
@@ -223,41 +250,47 @@ public final class FieldIndex implements AutoCloseable {
         }
     }
 
-    private synchronized void count() {
-        if (counted >= 0) {
+    private synchronized void accountMemory() {
+        if (accountedBytes >= 0) {
             long bytes = index.unflushedBytes();
-            memory.count(bytes - counted, 0);
-            counted = bytes;
+            memory.count(bytes - accountedBytes, 0);
+            accountedBytes = bytes;
         }
     }
 
-    /** Writes entries to a file that joins the index with {@link #commitAhead}. */
+    /**
+     * Writes entries directly to a new SSTable, bypassing the memtable. The file becomes part of the index with
+     * {@link #commitAhead}.
+     */
     void writeAhead(List<FieldEntry> unsorted) throws IOException {
         FieldEntry[] entries = FieldEntry.sorted(unsorted);
         files.lock();
         try {
             prepare(unsorted.stream().mapToLong(FieldEntry::bytes).sum());
-            ahead.addAll(writer.write(entries));
+            uncommitted.addAll(writer.write(entries));
         } finally {
             files.unlock();
         }
     }
 
-    /** Adds the files of {@link #writeAhead}, which have all entries up to a point. */
+    /**
+     * Adds the SSTables from {@link #writeAhead} to the manifest, and advances the watermark to {@code end}. Does
+     * nothing if an erasure has deleted them.
+     */
     void commitAhead(LedgerPoint end) throws IOException {
         files.lock();
         try {
-            if (aheadLost) {
+            if (uncommittedLost) {
                 return;
             }
             index.freeze(reached);
             flushFull();
             ledger.sync();
-            IndexVersion next = version.afterFlush(ahead, ledger.ledgerId(), end);
+            IndexVersion next = version.afterFlush(uncommitted, ledger.ledgerId(), end);
             disk.write(next);
-            ahead.clear();
+            uncommitted.clear();
             version = next;
-            // The new memtable tells cursors that they lack entries, and must not remember ranges.
+            // Switch to a new memtable. Open cursors then notice that they lack entries, and record no dead ranges.
             index.adopt(next, new IndexState(index.state().tables()));
             reached = end;
             erased.forgetBelow(end.entries());
@@ -270,43 +303,46 @@ public final class FieldIndex implements AutoCloseable {
     void dropAhead() {
         files.lock();
         try {
-            ahead.forEach(file -> obsolete.delete(file.fileNumber()));
-            ahead.clear();
-            aheadLost = false;
+            uncommitted.forEach(file -> obsolete.delete(file.fileNumber()));
+            uncommitted.clear();
+            uncommittedLost = false;
         } finally {
             files.unlock();
         }
     }
 
-    /** Remembers the outdated entries that a cursor passes. Call this before {@link #cursor}. */
+    /**
+     * Returns a skipper that lets a search record and jump over runs of outdated entries. Call this before
+     * {@link #cursor}.
+     */
     public DeadKeySkipper deadRun(long visible, long timeMicros) {
         return new DeadKeySkipper(index, index.state().active(), visible, timeMicros, ENTRIES, true);
     }
 
-    /** The newest entry of a key with a sequence of at most {@code maxSequence}, or null. */
+    /** Returns the newest entry of a key with a sequence of at most {@code maxSequence}, or null if there is none. */
     public @Nullable IndexHit get(byte[] key, long maxSequence) throws IOException {
         return index.get(ENTRIES, key, maxSequence);
     }
 
-    /** The value of a hit that {@link #get} has returned for a key. */
+    /** Decodes the value of a hit that {@link #get} has returned for a key. */
     public byte[] value(byte[] key, IndexHit hit) throws IOException {
         return index.decode(ENTRIES, key, hit).inlineValue();
     }
 
-    /** A cursor over all entries. The caller closes it. */
+    /** Opens a cursor over all entries of the index. The caller closes it. */
     public EntryCursor cursor() throws IOException {
         return index.cursor(ENTRIES);
     }
 
-    /** The value of the entry at which a cursor is. */
+    /** Decodes the value of a cursor's current entry. */
     public static byte[] value(EntryCursor at) throws CorruptionException {
         return IndexValue.decode(at).inlineValue();
     }
 
     /**
-     * Reads all entries, the files from the disk.
+     * Reads all entries of the index for verification. The SSTables are read from disk, bypassing the caches.
      *
-     * @param sink receives their keys and values as they were added
+     * @param sink receives the keys and values in the form in which they were added
      */
     public void readAll(SstableSink sink) throws IOException {
         IndexState state = index.state();
@@ -321,27 +357,30 @@ public final class FieldIndex implements AutoCloseable {
     }
 
     /**
-     * Reads the manifest from the disk, and checks that the SSTables which it names exist. A writer may be changing
-     * them.
+     * Reads the manifest from disk, and checks that the SSTables which it lists exist. A writer may change them
+     * concurrently.
      *
-     * @return why the next open discards the files although none is corrupt, or null if it does not
+     * @return the reason why the next open will discard the files although none is corrupt, or null if there is none
      * @throws CorruptionException with the name of the corrupt or missing file
      */
     public @Nullable String checkManifest() throws IOException {
         return disk.checkManifest(ledger);
     }
 
-    /** The directory, relative to the data directory. */
+    /** Returns the index's directory, relative to the data directory. */
     public String path() {
         return "index/" + root.getFileName();
     }
 
-    /** Bytes on disk. */
+    /** Returns the total size of the index's SSTables. */
     public long bytes() {
         return index.state().tables().version().totalBytes();
     }
 
-    /** How many entries of the ledger are not in the files yet. */
+    /**
+     * Returns the number of ledger entries that the index covers only in memory, and would have to read again after a
+     * crash.
+     */
     public long entriesInMemory() {
         files.lock();
         try {
@@ -351,26 +390,28 @@ public final class FieldIndex implements AutoCloseable {
         }
     }
 
-    /** Bytes of the memtables. */
+    /** Returns the total size of the index's memtables. */
     public long bytesInMemory() {
         return index.unflushedBytes();
     }
 
     /**
-     * Whether the active memtable has reached its share of the memory. The share shrinks as other indexes are opened.
+     * Returns whether the active memtable has reached its share of the memory budget. The share shrinks as other
+     * secondary indexes are opened.
      */
     public boolean exceedsItsShare() {
         Memtable active = index.state().active();
         return active.entryCount() > 0 && active.memoryBytes() >= Math.min(memtableMax, memory.share());
     }
 
-    /** How many full memtables wait to be flushed. */
+    /** Returns the number of frozen memtables that wait to be flushed. */
     public int fullMemtables() {
         return index.state().frozen().size();
     }
 
     /**
-     * Whether the next work is a compaction of level 0 that can wait for more files, and so rewrite level 1 less often.
+     * Returns whether the next maintenance step is a level-0 compaction that can wait for more files. Waiting rewrites
+     * level 1 less often.
      */
     public boolean canPutOffCompaction() {
         IndexState now = index.state();
@@ -382,12 +423,12 @@ public final class FieldIndex implements AutoCloseable {
                 && current.level(0).size() < BUSY_LEVEL_0_MAX;
     }
 
-    /** Whether another process has changed the files since they were opened. */
+    /** Returns whether this index is read-only, and another process has replaced its manifest since it was opened. */
     public boolean isOvertaken() throws IOException {
         return readOnly && disk.stored().number() != storedAtOpen;
     }
 
-    /** Flushes a full memtable, or compacts some files. Returns whether there was something to do. */
+    /** Flushes one frozen memtable or, if there is none, runs one compaction. Returns whether there was work to do. */
     public boolean maintain() throws IOException {
         files.lock();
         try {
@@ -400,7 +441,7 @@ public final class FieldIndex implements AutoCloseable {
                 return true;
             }
             Compaction compaction = picker.pick(version);
-            // The outputs would have the erased values, and no mark.
+            // Rewrite marked inputs first. Otherwise their erased entries would move into outputs that are not marked.
             for (SstableInfo file; compaction != null && (file = erased.firstMarked(compaction.inputs())) != null; ) {
                 rewrite(file);
                 compaction = picker.pick(version);
@@ -426,10 +467,13 @@ public final class FieldIndex implements AutoCloseable {
         }
         ledger.sync();
         commit(version.afterFlush(written, ledger.ledgerId(), frozen.reached()), frozen);
-        count();
+        accountMemory();
     }
 
-    /** Called before new entries are written to a file. */
+    /**
+     * Prepares for writing new entries to an SSTable: checks the disk space, and creates the marker file if they may
+     * include erasable data.
+     */
     @GuardedBy("files")
     private void prepare(long bytes) throws IOException {
         writer.requireSpace(bytes);
@@ -453,18 +497,19 @@ public final class FieldIndex implements AutoCloseable {
     }
 
     /**
-     * Marks the files that have an entry whose value is being erased. No new file gets the entry. After the last value
-     * of a step, call {@link #rewriteNextMarked} until it returns false.
+     * Marks for rewriting the SSTables that have data from a value that is being erased, and keeps that data out of new
+     * files. After the last value of a round of erasures, call {@link #rewriteNextMarked} until it returns false.
      *
-     * @param pairs what the index has for the entry; null if that is unknown
+     * @param sequence the sequence of the ledger entry whose value is erased
+     * @param pairs the index entries that were derived from that value; null if they are unknown
      */
     public void markErased(long sequence, @Nullable List<IndexKeys.Pair> pairs) throws IOException {
         files.lock();
         try {
             requireOpen();
-            if (ahead.stream().anyMatch(file -> FieldIndexErasures.spans(file, sequence))) {
+            if (uncommitted.stream().anyMatch(file -> FieldIndexErasures.spans(file, sequence))) {
                 dropAhead();
-                aheadLost = true;
+                uncommittedLost = true;
             }
             erased.add(sequence, pairs, version, index);
         } finally {
@@ -473,8 +518,8 @@ public final class FieldIndex implements AutoCloseable {
     }
 
     /**
-     * Rewrites one file that {@link #markErased} has marked. Returns false if none is left. Then no file of the index
-     * has one of the values.
+     * Rewrites one SSTable that {@link #markErased} has marked, without the erased entries. Returns false if none is
+     * left; no file of the index then has data from the erased values.
      */
     public boolean rewriteNextMarked() throws IOException {
         files.lock();
@@ -485,7 +530,7 @@ public final class FieldIndex implements AutoCloseable {
                 rewrite(file);
                 return true;
             }
-            obsolete.awaitDeleted(erased::mayBeIn, Stream.concat(version.files().stream(), ahead.stream()));
+            obsolete.awaitDeleted(erased::mayBeIn, Stream.concat(version.files().stream(), uncommitted.stream()));
             erased.finish();
             erased.forgetBelow(recordedEntries());
             return false;
@@ -501,11 +546,11 @@ public final class FieldIndex implements AutoCloseable {
         }
     }
 
-    /** Replaces a file by one without the erased entries. */
+    /** Replaces an SSTable with a copy that lacks the erased entries. */
     @GuardedBy("files")
     private void rewrite(SstableInfo file) throws IOException {
         List<SstableInfo> left = writer.rewrite(file, index);
-        // A file that was marked without the keys of a value may not have had it.
+        // A file that was marked only by its range of sequences may not have had any erased entry.
         boolean same = !left.isEmpty() && left.get(0).entries() == file.entries();
         commit(same ? version.afterCompaction(List.of(file), left) : version.afterErasing(file, left), null);
     }
@@ -530,7 +575,10 @@ public final class FieldIndex implements AutoCloseable {
         }
     }
 
-    /** Flushes everything, so that the next open has nothing to repeat. Nobody may be adding entries. */
+    /**
+     * Flushes all memtables and records the watermark, so that the next open has nothing to index again. No update may
+     * be running.
+     */
     public void flushAll() throws IOException {
         files.lock();
         try {
@@ -547,12 +595,15 @@ public final class FieldIndex implements AutoCloseable {
         }
     }
 
-    /** Ends a compaction that is running. Nothing is compacted after it. */
+    /** Cancels the running compaction, and prevents further background maintenance and updates. */
     public void stop() {
         stopping = true;
     }
 
-    /** Closes the files. What is only in memory is lost, and is read from the ledger again. */
+    /**
+     * Closes the index without flushing. Entries that are only in memory are derived from the ledger again after the
+     * next open.
+     */
     @Override
     public void close() {
         stop();
@@ -564,9 +615,9 @@ public final class FieldIndex implements AutoCloseable {
             files.unlock();
         }
         synchronized (this) {
-            if (counted >= 0) {
-                memory.count(-counted, -1);
-                counted = -1;
+            if (accountedBytes >= 0) {
+                memory.count(-accountedBytes, -1);
+                accountedBytes = -1;
             }
         }
     }

@@ -15,13 +15,13 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The erased values that a {@link FieldIndex} may still have: their sequences, which no new file gets, and the files
- * that must be rewritten without them.
+ * Tracks the erased values from which a secondary index may still hold data: their sequences, which are kept out of new
+ * SSTables, and the existing SSTables that must be rewritten without them.
  *
- * <p>The sequences are in an array. A bitmap would take far more memory for a table that has few of the ledger's
+ * <p>The sequences are in a sorted array. A bitmap would take far more memory for a table that has few of the ledger's
  * entries.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class FieldIndexErasures {
     private static final long[] NONE = {};
@@ -29,19 +29,23 @@ final class FieldIndexErasures {
     private long[] sequences = NONE;
     private int count;
 
-    /** Whether the sequences ascend and none is repeated. */
+    /** Whether {@link #sequences} is ascending and free of duplicates. */
     private boolean sorted = true;
 
-    /** The numbers of the files that must be rewritten. */
+    /** The file numbers of the SSTables that must be rewritten. */
     private final Set<Long> marked = new HashSet<>();
 
-    /** Whether a file, in use or not, may still have one of the sequences. None is forgotten meanwhile. */
+    /**
+     * Whether an SSTable, live or obsolete, may still contain one of the erased sequences. While that is so, no
+     * sequence is forgotten.
+     */
     private boolean unfinished;
 
     /**
-     * Adds a sequence, and marks the files of a version that have it.
+     * Adds the sequence of an erased value, and marks the SSTables of a version that contain it.
      *
-     * @param pairs what the index has for the entry. If null, each file whose range includes the sequence is marked
+     * @param pairs the index entries that were derived from the value. If null, each file whose range of sequences
+     *     includes the sequence is marked
      */
     void add(long sequence, @Nullable List<IndexKeys.Pair> pairs, IndexVersion version, LsmIndex index)
             throws IOException {
@@ -88,19 +92,20 @@ final class FieldIndexErasures {
         return hasBetween(sequence, sequence);
     }
 
-    /** Whether the range of a file's sequences includes an erased one. */
+    /** Returns whether an SSTable's range of sequences includes an erased one. */
     boolean mayBeIn(SstableInfo file) {
         return hasBetween(file.smallestSequence(), file.largestSequence());
     }
 
     private boolean hasBetween(long first, long last) {
         sort();
-        // Retention erases the oldest values, so most entries of a file need no search.
-        return count > 0 && first <= sequences[count - 1] && sequences[placeOf(first)] <= last;
+        // Retention erases the oldest values, so for most entries the comparison with the highest sequence avoids the
+        // search.
+        return count > 0 && first <= sequences[count - 1] && sequences[lowerBound(first)] <= last;
     }
 
-    /** The place of the first sequence that is not below the given one. */
-    private int placeOf(long sequence) {
+    /** Returns the position of the first erased sequence at or above the given one. */
+    private int lowerBound(long sequence) {
         int found = Arrays.binarySearch(sequences, 0, count, sequence);
         return found >= 0 ? found : -found - 1;
     }
@@ -122,27 +127,27 @@ final class FieldIndexErasures {
         return marked.contains(file.fileNumber());
     }
 
-    /** The first of some files that must be rewritten, or null. */
+    /** Returns the first of the given SSTables that must be rewritten, or null if there is none. */
     @Nullable
     SstableInfo firstMarked(List<SstableInfo> files) {
         return files.stream().filter(this::isMarked).findFirst().orElse(null);
     }
 
-    /** Says that no file has one of the sequences any more. */
+    /** Records that no SSTable contains an erased sequence any more. */
     void finish() {
         marked.clear();
         unfinished = false;
     }
 
     /**
-     * Forgets the sequences that no memtable has and that the index will not get again. Does nothing between
-     * {@link #add} and {@link #finish}, because the files still need them.
+     * Forgets the erased sequences that are in no memtable and will not be indexed again. Does nothing between
+     * {@link #add} and {@link #finish}, because rewriting the marked files still needs them.
      *
-     * @param flushed the files have all entries below this sequence
+     * @param flushed the exclusive end of the sequences that the SSTables cover
      */
     void forgetBelow(long flushed) {
         if (!unfinished && hasBetween(0, flushed - 1)) {
-            sequences = Arrays.copyOfRange(sequences, placeOf(flushed), count);
+            sequences = Arrays.copyOfRange(sequences, lowerBound(flushed), count);
             count = sequences.length;
         }
     }

@@ -29,23 +29,24 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The directory of a {@link FieldIndex}: its manifest and SSTables, and an empty file {@link #SALTED}.
+ * Manages the directory of a secondary index ({@link FieldIndex}): its manifest, its SSTables and two marker files.
  *
- * <p>Threading: any thread, but one at a time changes the manifest.
+ * <p>Threading: thread-safe, but only one thread at a time may change the manifest.
  */
 final class FieldIndexFiles {
-    /** The table to which all entries belong in the memtables and SSTables. */
+    /** The dummy table name under which a secondary index stores all its entries in memtables and SSTables. */
     static final TableName ENTRIES = TableName.of("i");
 
     /**
-     * Says that the index has, or had, parts of values that can be erased. Its files are then overwritten before they
-     * are deleted, so that nothing stays in free blocks of the disk.
+     * The name of an empty marker file, which exists if the index has ever held data from erasable values. The index's
+     * files are then overwritten with zeros before they are deleted, so that nothing remains in free disk blocks.
      */
     private static final String SALTED = "SALTED";
 
     /**
-     * An empty file beside the manifest. It says that an index of times has the keys of version 3. A writer that knows
-     * only an older version deletes it before it adds anything, as it does every file that the manifest does not name.
+     * The name of an empty marker file beside the manifest, which exists if an index on times uses version 3 of the key
+     * encoding. An older release deletes it before adding entries, as it does every file that the manifest does not
+     * list.
      */
     private static final String VERSION_3 = "VERSION-3";
 
@@ -56,7 +57,10 @@ final class FieldIndexFiles {
     private final Path directory;
     private volatile boolean salted;
 
-    /** Whether the stored keys may lack some forms of times. */
+    /**
+     * Whether the index is on times and predates version 3 of the key encoding. It may then lack entries for some time
+     * formats, and must be rebuilt.
+     */
     private final boolean outdated;
 
     FieldIndexFiles(FileSystem fileSystem, Path root) throws IOException {
@@ -71,7 +75,9 @@ final class FieldIndexFiles {
         this.outdated = hasTimes && !fileSystem.exists(directory.resolve(VERSION_3));
     }
 
-    /** The index as its manifest describes it; empty if that is missing or damaged. */
+    /**
+     * Reads the manifest. Returns the empty version if the manifest is missing, corrupt or of an unsupported format.
+     */
     IndexVersion stored() throws IOException {
         try {
             IndexVersion version = fileSystem.exists(directory) ? Manifest.read(fileSystem, directory) : null;
@@ -81,20 +87,29 @@ final class FieldIndexFiles {
         }
     }
 
-    /** Whether a point lies behind the last block of a ledger. */
+    /**
+     * Returns whether a point lies beyond the last block of a ledger. That is true of every point if the ledger is
+     * empty.
+     */
     static boolean isAhead(LedgerPoint point, Ledger ledger) {
         LedgerPoint head = ledger.head();
         return head == null || point.blocks() > head.blocks();
     }
 
-    /** A stored version, or the empty one if its files are missing, outdated or of another history. */
+    /**
+     * Returns a stored version if it can be used, or the empty version if its files are missing, outdated or from a
+     * divergent history.
+     */
     IndexVersion usable(IndexVersion version, Ledger ledger, boolean mayBeAhead) throws IOException {
         return missingSstable(version) == null && isOfHistory(version, ledger, mayBeAhead) && !outdated
                 ? version
                 : IndexVersion.empty();
     }
 
-    /** Describes the first SSTable of a version that is missing or has another length; null if there is none. */
+    /**
+     * Returns an exception for the first SSTable of a version that is missing or has the wrong length; null if there is
+     * none.
+     */
     private @Nullable CorruptionException missingSstable(IndexVersion version) throws IOException {
         for (SstableInfo file : version.files()) {
             long size = StoredIndex.size(fileSystem, SstableFormat.path(root, file.fileNumber()));
@@ -109,17 +124,21 @@ final class FieldIndexFiles {
     }
 
     private static boolean isOfHistory(IndexVersion version, Ledger ledger, boolean mayBeAhead) throws IOException {
-        LedgerPoint then = version.reached();
-        return then == null
-                || (isAhead(then, ledger)
+        LedgerPoint reached = version.reached();
+        return reached == null
+                || (isAhead(reached, ledger)
                         ? mayBeAhead
-                        : then.lastHash().equals(ledger.pointAt(then.blocks()).lastHash()));
+                        : reached.lastHash()
+                                .equals(ledger.pointAt(reached.blocks()).lastHash()));
     }
 
     /**
-     * As {@code FieldIndex.checkManifest}. A writer replaces the manifest before it deletes an SSTable, and writes the
-     * first manifest before the first SSTable. So a finding counts only if the next reading of the manifest leads to
-     * the same one.
+     * Checks the manifest on disk, and that its SSTables exist. A concurrent writer replaces the manifest before it
+     * deletes an SSTable, and writes the first manifest before the first SSTable. So a problem counts only if the next
+     * read of the manifest shows it again.
+     *
+     * @return the reason why the next open will discard the files although none is corrupt, or null if there is none
+     * @throws CorruptionException with the name of the corrupt or missing file
      */
     @Nullable
     String checkManifest(Ledger ledger) throws IOException {
@@ -145,7 +164,7 @@ final class FieldIndexFiles {
         try {
             version = Manifest.readUncached(fileSystem, directory);
             if (version == null) {
-                // This is not corruption, because a crash during deleteAll leaves the same state.
+                // A missing manifest is not corruption, because a crash during deleteAll leaves the same state.
                 boolean hasSstables = fileSystem.exists(directory)
                         && fileSystem.list(directory).stream().anyMatch(name -> name.endsWith(".sst"));
                 return hasSstables ? "its manifest is missing" : null;
@@ -164,7 +183,10 @@ final class FieldIndexFiles {
         return isOfHistory(version, ledger, true) ? null : "its manifest belongs to another history";
     }
 
-    /** Deletes the files that do not belong to a version. If it is empty, writes the first manifest before that. */
+    /**
+     * Prepares the directory for writing, and returns the version to continue with. Writes a first manifest if
+     * {@code found} is the empty version, and then deletes the files that the version does not list.
+     */
     IndexVersion begin(IndexVersion found) throws IOException {
         IndexVersion version = found;
         if (found.number() == 0) {
@@ -180,7 +202,7 @@ final class FieldIndexFiles {
         return version;
     }
 
-    /** Deletes all other SSTables, and temporary files. */
+    /** Deletes all SSTables except {@code kept}, and any temporary files. */
     void deleteAllBut(List<SstableInfo> kept) throws IOException {
         Set<String> known = new HashSet<>();
         known.add(Manifest.FILE_NAME);
@@ -193,7 +215,10 @@ final class FieldIndexFiles {
         }
     }
 
-    /** As {@code FieldIndex.readAll}. The caller holds the SSTables of the state. */
+    /**
+     * Verifies the SSTables of an index state on disk, and passes their entries and those of the memtables to a sink.
+     * The caller must have acquired the state's SSTables.
+     */
     void readAll(IndexState state, SstableSink sink) throws IOException {
         for (SstableInfo file : state.tables().version().files()) {
             long number = file.fileNumber();
@@ -201,7 +226,7 @@ final class FieldIndexFiles {
             String name = SstableFormat.fileName(number);
             SstableSummary summary =
                     Sstable.verify(fileSystem.openUncached(path), path, number, new PlainEntrySink(name, sink));
-            // Searches skip a file by the ranges in the manifest.
+            // Searches skip files by the ranges in the manifest, so those must match the file.
             SstableInfo found = CompactionJob.info(summary, file.level());
             if (!found.equals(file)) {
                 throw new CorruptionException(
@@ -223,9 +248,10 @@ final class FieldIndexFiles {
     }
 
     /**
-     * Removes what the memtables and SSTables add to keys and values.
+     * Strips the table prefix from each key and the {@link IndexValue} encoding from each value, and passes the entry
+     * on.
      *
-     * @param file the source of the entries, for messages
+     * @param file the name of the entries' source, for error messages
      */
     private record PlainEntrySink(String file, SstableSink sink) implements SstableSink {
         @Override
@@ -255,13 +281,19 @@ final class FieldIndexFiles {
         }
     }
 
-    /** Replaces the manifest. The files that it names must be synced. */
+    /**
+     * Syncs the directory and atomically replaces the manifest. The SSTables that the version lists must already be
+     * synced.
+     */
     void write(IndexVersion version) throws IOException {
         fileSystem.syncDirectory(directory);
         Manifest.write(fileSystem, directory, version);
     }
 
-    /** Called before the first part of a value that can be erased is written to a file. */
+    /**
+     * Durably creates the marker file {@link #SALTED}. Call this before data from an erasable value is first written to
+     * a file.
+     */
     void markSalted() throws IOException {
         if (!salted) {
             fileSystem.create(root.resolve(SALTED)).close();
@@ -283,10 +315,10 @@ final class FieldIndexFiles {
         fileSystem.delete(path);
     }
 
-    /** Deletes everything. Nobody may have the index open. */
+    /** Deletes the index's directory with all its files. The index must not be open. */
     void deleteAll() throws IOException {
         if (fileSystem.exists(directory)) {
-            // Without the manifest, what is left after a crash is not used.
+            // Delete the manifest first, so that files left by a crash are never used.
             Path manifest = directory.resolve(Manifest.FILE_NAME);
             if (fileSystem.exists(manifest)) {
                 fileSystem.delete(manifest);

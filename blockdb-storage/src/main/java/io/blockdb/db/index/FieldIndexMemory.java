@@ -10,53 +10,65 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.IntConsumer;
 
 /**
- * The part of the memtables' memory that indexes of fields may take: a quarter, however many indexes there are. The
- * memtables of the keys are smaller by what is in use here.
+ * The memory budget of the secondary indexes: a quarter of the memtable budget, however many indexes there are. The
+ * memtables of the primary index shrink by the amount in use here.
  *
- * <p>Half of it is for the memtables of the indexes, in equal shares. The other half is for two large
- * {@link FieldIndexUpdate steps} with two buffers each: one of a unique index, because writes wait for it, and one of
- * another index.
+ * <p>Half of this budget is for the indexes' memtables, in equal shares. The other half is for two large
+ * {@link FieldIndexUpdate updates} with two buffers each: one of a unique index, because writes wait for those, and one
+ * of any other index.
  *
- * <p>Databases with one {@code Resources} share one instance. Any other database has its own, whose part of the quarter
- * is proportional to its number of indexes. So the limits change as indexes are opened and closed.
+ * <p>Databases with the same {@code Resources} share one instance. Any other database has its own, whose part of the
+ * quarter is proportional to its number of indexes. So the limits change as indexes are opened and closed.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class FieldIndexMemory {
     private static final long BYTES_MIN = 1 << 20;
     private static final long WAIT_MILLIS = 100;
 
-    /** How much work a wait of {@link #WAIT_MILLIS} counts as. */
+    /** The work that a wait of {@link #WAIT_MILLIS} is charged as, in index entries. */
     private static final int WAIT_WORK = 500;
 
     private final Totals totals;
     private final long ownMemtableMemory;
     private final AtomicLong used = new AtomicLong();
     private final AtomicInteger indexes = new AtomicInteger();
-    private final Lock ofUnique = new ReentrantLock(true);
-    private final Lock ofOthers = new ReentrantLock(true);
+    private final Lock uniqueBuffersLock = new ReentrantLock(true);
+    private final Lock otherBuffersLock = new ReentrantLock(true);
 
-    /** The indexes of all databases that share one limit for memtables. */
+    /** The memory use and the number of the secondary indexes in all databases that share one memtable budget. */
     static final class Totals {
-        /** By their owners. Each is called when an index is opened, which shrinks the shares of all others. */
+        /**
+         * One listener per database, keyed by its owner. All are called when an index is opened, because that shrinks
+         * the shares of the others.
+         */
         final Map<Object, Runnable> listeners = new ConcurrentHashMap<>();
 
         private final long memtableMemory;
         private final AtomicLong used = new AtomicLong();
         private final AtomicInteger indexes = new AtomicInteger();
 
-        /** @param memtableMemory that limit, in bytes */
+        /**
+         * Creates the totals of one memtable budget.
+         *
+         * @param memtableMemory the size of that budget, in bytes
+         */
         Totals(long memtableMemory) {
             this.memtableMemory = memtableMemory;
         }
 
-        /** Bytes in use. */
+        /** Returns the bytes that the secondary indexes of all these databases use. */
         long used() {
             return used.get();
         }
     }
 
-    /** @param ownMemtableMemory bytes of all memtables of its databases, if there were no others */
+    /**
+     * Creates a budget for the secondary indexes of one or more databases.
+     *
+     * @param ownMemtableMemory the bytes that all memtables of these databases could take if the process had no other
+     *     databases
+     */
     FieldIndexMemory(Totals totals, long ownMemtableMemory) {
         this.totals = totals;
         this.ownMemtableMemory = ownMemtableMemory;
@@ -67,12 +79,12 @@ public final class FieldIndexMemory {
         return Math.max(BYTES_MIN, Math.min(ownMemtableMemory, part) / 4);
     }
 
-    /** Bytes in use. */
+    /** Returns the bytes that the indexes' memtables and update buffers use. */
     long used() {
         return used.get();
     }
 
-    /** Counts memtables that have grown or shrunk, and indexes that were opened or closed. */
+    /** Adjusts the accounts by a change in memory use and in the number of open indexes. Both may be negative. */
     void count(long bytes, int opened) {
         used.addAndGet(bytes);
         totals.used.addAndGet(bytes);
@@ -83,41 +95,48 @@ public final class FieldIndexMemory {
         }
     }
 
-    /** The size at which the memtable of an index is full. One share is left for those that wait to be flushed. */
+    /**
+     * Returns the size in bytes at which one index's memtable is full. One extra share is reserved for frozen
+     * memtables.
+     */
     long share() {
         return bytesMax() / 2 / (indexes.get() + 1);
     }
 
-    /** Whether full memtables must be flushed at once. */
+    /** Returns whether over half of the budget is in use, so that frozen memtables must be flushed at once. */
     boolean isTight() {
         return used.get() > bytesMax() / 2;
     }
 
-    /** Whether nothing more fits. Only a reader comes so far, because it cannot flush. */
+    /** Returns whether the whole budget is in use. Only a read-only database gets that far, because it cannot flush. */
     boolean isFull() {
         return used.get() >= bytesMax();
     }
 
-    /** The size of one buffer of a step, and of an SSTable. */
+    /** Returns the size of one buffer of a large update. It also limits the size of a secondary index's SSTables. */
     long bufferBytes() {
         return bytesMax() / 8;
     }
 
-    /** Waits for the two buffers of a large step, each of this many bytes. */
+    /**
+     * Blocks until no other large update of the same kind (unique or not) is running, and then reserves two buffers of
+     * {@code bytes} each.
+     */
     void takeBuffers(boolean unique, long bytes, IntConsumer work) {
-        lock(unique ? ofUnique : ofOthers, work);
+        lock(unique ? uniqueBuffersLock : otherBuffersLock, work);
         count(2 * bytes, 0);
     }
 
     void returnBuffers(boolean unique, long bytes) {
         count(-2 * bytes, 0);
-        (unique ? ofUnique : ofOthers).unlock();
+        (unique ? uniqueBuffersLock : otherBuffersLock).unlock();
     }
 
     /**
-     * Takes a lock that is held for whole steps. An interrupted thread keeps its flag.
+     * Acquires a lock that other threads may hold for a whole index update. An interrupt does not end the wait, and the
+     * interrupt flag is preserved.
      *
-     * @param work is called during the wait; an exception that it throws ends the wait
+     * @param work is charged for the waiting time at intervals; an exception that it throws ends the wait
      */
     public static void lock(Lock lock, IntConsumer work) {
         boolean interrupted = false;

@@ -16,23 +16,34 @@ import java.util.concurrent.Executor;
 import java.util.function.IntConsumer;
 
 /**
- * Adds some blocks of the ledger to an index, in bounded memory. A block of arrays can give a thousand times its size.
- * So the entries are collected in a buffer, and a full buffer becomes a file at once, also in the middle of a block.
- * These files join the index together, in {@link #finish}. A step that never fills its buffer goes into the memtable.
+ * One update of a secondary index, which indexes a run of ledger blocks in bounded memory. A block with JSON arrays can
+ * yield a thousand times its size in index entries. So entries are collected in a buffer, and a full buffer is written
+ * as an SSTable at once, even in the middle of a block. {@link #finish} adds those files to the index atomically. A
+ * small update goes into the memtable instead.
  *
- * <p>Threading: one thread, and one step of an index at a time. A second thread writes one buffer while the next fills.
+ * <p>Threading: confined to one thread, and an index has one update at a time. A helper thread writes one buffer while
+ * the next is filled.
  */
 public final class FieldIndexUpdate implements Closeable {
-    /** A step with more bytes needs its turn at the {@link FieldIndexMemory}. No buffer is smaller. */
+    /**
+     * The buffer size above which an update is large, and must reserve its buffers in the {@link FieldIndexMemory}. No
+     * reserved buffer is smaller.
+     */
     private static final long SMALL_BYTES_MAX = 128 << 10;
 
-    /** Others get their turn after this many bytes of the ledger, or when the third buffer is nearly full. */
+    /**
+     * The ledger bytes after which an update should end, so that other indexes get their turn. It also ends when its
+     * third buffer is nearly full.
+     */
     private static final long LEDGER_BYTES_MAX = 32 << 20;
 
-    /** Reading so much of the ledger is about as much work as adding one entry. */
+    /** The ledger bytes whose reading is charged as one unit of work, the cost of adding one index entry. */
     private static final long LEDGER_BYTES_PER_WORK = 1 << 10;
 
-    /** Not the common pool: the program's writers may fill that, and they wait for unique indexes. */
+    /**
+     * Starts a thread for each buffer write. The common pool is avoided, because the application's writers may occupy
+     * it while they wait for a unique index.
+     */
     private static final Executor THREADS = task -> new Thread(task, "blockdb-find-part").start();
 
     private final FieldIndex index;
@@ -49,7 +60,11 @@ public final class FieldIndexUpdate implements Closeable {
     private boolean large;
     private CompletableFuture<Void> writing = CompletableFuture.allOf();
 
-    /** @param work counts the work, in entries of an index; an exception that it throws ends the step */
+    /**
+     * Begins an update of an index on these fields.
+     *
+     * @param work receives the amount of work done, in index entries; an exception that it throws aborts the update
+     */
     public FieldIndexUpdate(FieldIndex index, List<SortField> fields, boolean unique, IntConsumer work) {
         this.index = index;
         this.memory = index.memory();
@@ -60,8 +75,8 @@ public final class FieldIndexUpdate implements Closeable {
     }
 
     /**
-     * Adds the next entries of the table. Returns false if the index is being closed, or if a reader has no more
-     * memory.
+     * Indexes the puts in the next part of the table's scan. Returns false if the index is being closed, or is
+     * read-only and has used up its memory.
      */
     public boolean add(TableScanner.Part part, ErasedValues erased) throws IOException {
         ledgerBytes += part.bytes();
@@ -97,12 +112,15 @@ public final class FieldIndexUpdate implements Closeable {
             large = true;
         }
         if (bufferBytes > bufferBytesMax) {
-            empty(sequence + 1);
+            spillBuffer(sequence + 1);
         }
     }
 
-    /** Hands on the buffer, which has the entries below a sequence. */
-    private void empty(long end) throws IOException {
+    /**
+     * Writes the buffer to an SSTable in the background, or into the memtable if the index is read-only. The buffer
+     * covers the sequences below {@code end}.
+     */
+    private void spillBuffer(long end) throws IOException {
         List<FieldEntry> full = buffer;
         buffer = new ArrayList<>();
         writtenBytes += bufferBytes;
@@ -136,16 +154,18 @@ public final class FieldIndexUpdate implements Closeable {
         }
     }
 
-    /** Whether the step should end with the last part. */
+    /**
+     * Returns whether the update has done enough, so that the caller should finish it instead of adding another part.
+     */
     public boolean isLong() {
         return ledgerBytes > LEDGER_BYTES_MAX || writtenBytes + bufferBytes > bufferBytesMax * 11 / 4;
     }
 
-    /** Makes the entries a part of the index, which then reaches the end of the last part. */
+    /** Adds the collected entries to the index, and advances its watermark to {@code end}, the end of the last part. */
     public void finish(LedgerPoint end) throws IOException {
         if (index.isReadOnly() || !large || (writtenBytes == 0 && bufferBytes <= memory.share())) {
             if (index.mustFlush()) {
-                index.flushFull(); // An earlier flush has failed.
+                index.flushFull(); // Frozen memtables remain only if an earlier flush has failed.
             }
             index.insert(buffer, end.entries());
             index.reach(end);
@@ -156,7 +176,7 @@ public final class FieldIndexUpdate implements Closeable {
         }
     }
 
-    /** Deletes the files of a step that was not finished. */
+    /** Releases the buffers, and deletes the SSTables of an update that was not finished. */
     @Override
     public void close() throws IOException {
         try {

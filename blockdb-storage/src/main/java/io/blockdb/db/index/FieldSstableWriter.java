@@ -25,9 +25,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * Writes the SSTables of a {@link FieldIndex}. The caller adds them to the manifest.
+ * Writes the SSTables of a secondary index ({@link FieldIndex}). The caller adds them to the manifest.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class FieldSstableWriter {
     private final FileSystem fileSystem;
@@ -38,10 +38,10 @@ final class FieldSstableWriter {
     private final CompactionJob job;
 
     /**
-     * A writer for the index in a directory.
+     * Creates a writer for the index in the directory {@code root}.
      *
-     * @param erased the sequences whose entries are left out; the caller changes them
-     * @param stopping cancels a merge
+     * @param erased the sequences whose entries are left out; the caller keeps them up to date
+     * @param stopping returns true to cancel a compaction
      */
     FieldSstableWriter(
             Path root,
@@ -59,7 +59,7 @@ final class FieldSstableWriter {
                 new CompactionJob(fileSystem, root, compaction, level -> SstableOptions.DEFAULT, fileNumbers, stopping);
     }
 
-    /** Writes sorted entries to a new file of level 0, without those that were erased. */
+    /** Writes sorted entries to a new level-0 SSTable, leaving out erased ones. Returns no file if none is left. */
     List<SstableInfo> write(FieldEntry[] entries) throws IOException {
         ByteWriter value = new ByteWriter(16);
         return write(0, writer -> {
@@ -74,12 +74,12 @@ final class FieldSstableWriter {
         });
     }
 
-    /** Writes the entries of a file. */
+    /** Supplies the entries of a new SSTable. */
     private interface Content {
         void writeTo(SstableWriter writer) throws IOException;
     }
 
-    /** Writes a new file, unless it would be empty. */
+    /** Writes a new SSTable and returns it, or returns an empty list if the content has no entries. */
     private List<SstableInfo> write(int level, Content content) throws IOException {
         long number = fileNumbers.getAsLong();
         Path path = SstableFormat.path(root, number);
@@ -95,7 +95,10 @@ final class FieldSstableWriter {
         return List.of();
     }
 
-    /** Writes the entries of a memtable to a new file of level 0, without those that were erased. */
+    /**
+     * Writes the entries of a memtable to a new level-0 SSTable, leaving out erased ones. Returns no file if none is
+     * left.
+     */
     List<SstableInfo> flush(EntryCursor memtable) throws IOException {
         return write(memtable, 0, true);
     }
@@ -109,14 +112,18 @@ final class FieldSstableWriter {
         }
     }
 
-    /** @param inTable whether the keys lack the prefix of their table, as those of a memtable do */
-    private List<SstableInfo> write(EntryCursor entries, int level, boolean inTable) throws IOException {
+    /**
+     * Copies the entries of a cursor to a new SSTable, leaving out erased ones.
+     *
+     * @param needsTablePrefix whether the cursor's keys lack the table prefix, as those of a memtable do
+     */
+    private List<SstableInfo> write(EntryCursor entries, int level, boolean needsTablePrefix) throws IOException {
         return write(level, writer -> {
             for (boolean there = entries.first(); there; there = entries.next()) {
                 if (erased.contains(entries.sequence())) {
                     continue;
                 }
-                if (inTable) {
+                if (needsTablePrefix) {
                     byte[] key = ENTRIES.indexKey(entries.keyArray(), entries.keyOffset(), entries.keyLength());
                     writer.add(
                             key,
@@ -133,7 +140,7 @@ final class FieldSstableWriter {
         });
     }
 
-    /** Fails unless the disk has room for more bytes and its reserve. */
+    /** Throws unless the disk has {@code needed} free bytes in addition to the reserve. */
     void requireSpace(long needed) throws IOException {
         long usable = fileSystem.usableSpace(root, needed + diskReserve);
         if (usable < needed + diskReserve) {

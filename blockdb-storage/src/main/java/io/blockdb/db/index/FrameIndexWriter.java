@@ -12,15 +12,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores the frame indexes of the ledger, so that a read of an old block does not walk its segment. Segments without
- * one, such as those of an older release, are read once in the background.
+ * The background task that stores each ledger segment's frame index, which gives the offsets of its blocks. With it,
+ * reading an old block needs no scan of the segment. Segments without a frame index, such as those of an older release,
+ * are read once to build one.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class FrameIndexWriter {
     private static final Logger LOG = LoggerFactory.getLogger(FrameIndexWriter.class);
 
-    /** The pause after reading a segment leaves the disk to others. It limits the speed to 100 MB a second. */
+    /**
+     * The pause after reading a segment, per byte read. It limits the task to 100 MB a second, to leave disk bandwidth
+     * for other work.
+     */
     private static final long NANOS_PER_BYTE = 10;
 
     private final OpenLedger state;
@@ -38,7 +42,7 @@ public final class FrameIndexWriter {
                 .behind("segments", indexes::unstored));
     }
 
-    /** Works in the background from now on, unless the database is open read-only. */
+    /** Starts the background task, unless the database is read-only. */
     public void start() {
         if (!options.readOnly()) {
             duty.start();
@@ -57,7 +61,10 @@ public final class FrameIndexWriter {
         }
     }
 
-    /** Stores what the memory has, after the duty has stopped. A failure only costs time after the next open. */
+    /**
+     * Stores the frame indexes that are in memory. Call this after the background task has stopped. A failure is only
+     * logged, because the indexes are rebuilt after the next open.
+     */
     public void storeAtClose() {
         if (options.readOnly() || state.hasFailed()) {
             return;

@@ -8,10 +8,11 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets one thread run a step on another and wait for it. Each step either runs completely or is cancelled before it
- * begins.
+ * A synchronous hand-off: lets one thread run a task on another thread and wait for it. The compaction thread uses it
+ * to have the maintenance thread write the manifest. Each task either runs to its end or is cancelled before it begins.
  *
- * <p>Threading: one thread at a time calls {@link #call}, another {@link #runPending}, and any {@link #close}.
+ * <p>Threading: one thread at a time calls {@link #call}, another calls {@link #runPending}, and any thread may call
+ * {@link #close}.
  */
 final class HandOff {
     private record Pending(Duty.Step step, CompletableFuture<@Nullable Throwable> failure) {}
@@ -20,16 +21,16 @@ final class HandOff {
     private volatile boolean closed;
 
     /**
-     * Waits, even if interrupted, until the other thread has run a step, and throws what it has thrown.
+     * Waits uninterruptibly until the other thread has run a task, and rethrows any failure of the task.
      *
      * @param wake makes the other thread call {@link #runPending}
-     * @throws CancellationException if {@link #close} came first
+     * @throws CancellationException if {@link #close} was called before the task began
      */
     void call(Duty.Step step, Runnable wake) throws IOException {
         Pending own = new Pending(step, new CompletableFuture<>());
         pending.set(own);
         if (closed) {
-            close(); // The closing thread may have missed this step.
+            close(); // The closing thread may have missed this task, so cancel it here.
         } else {
             wake.run();
         }
@@ -49,7 +50,7 @@ final class HandOff {
         return pending.get() != null;
     }
 
-    /** Runs the waiting step, if there is one. Its failure goes to the thread that waits for it. */
+    /** Runs the pending task, if there is one. A failure is rethrown in the thread that waits in {@link #call}. */
     void runPending() {
         Pending taken = pending.getAndSet(null);
         if (taken != null) {
@@ -62,7 +63,7 @@ final class HandOff {
         }
     }
 
-    /** Cancels the waiting step and all later ones. */
+    /** Cancels the pending task and all later ones. */
     void close() {
         closed = true;
         Pending taken = pending.getAndSet(null);

@@ -34,31 +34,36 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The background work on the index: flushes full memtables, carries out erasures, repairs the ledger tree, and
- * commits the results of the {@link CompactionWorker}. It alone writes the manifest.
+ * The background tasks of the primary index: they flush frozen memtables, overwrite erased values, repair the ledger's
+ * Merkle tree, and commit the results of the {@link CompactionWorker}. While the database is open, only this class
+ * writes the manifest. Flushing has priority, and takes these steps:
  *
  * <ol>
- * <li>Flushing comes first. A memtable becomes an SSTable of level 0, table by table and key by key.
- * <li>The ledger is synced up to the newest flushed entry before the manifest records that the index contains it.
- * <li>The manifest is replaced. Then readers get the new version, and files that only older versions use are deleted
- *   after their last reader. That is done here, also if the reader ends later.
+ *   <li>The ledger is synced, so that the manifest never covers blocks that a crash could lose.
+ *   <li>The oldest frozen memtable is written as a level-0 SSTable.
+ *   <li>The manifest is replaced, and readers switch to the new version. Files that only older versions use are deleted
+ *       after their last reader, also on the maintenance thread.
  * </ol>
  *
- * <p>Work that fails is retried as a whole ({@link Duty}), with new files. Nothing reads a file whose write or sync
- * failed. If writing a manifest fails, the next manifest replaces it. The files that only the failed manifest names are
- * kept until then. Only two failures end the work and make the database read-only: a failure of the ledger, and a
- * damaged SSTable. After the latter, the next open rebuilds the index from the ledger.
+ * <p>A failed task is retried as a whole ({@link Duty}), with new files. Nothing reads a file whose write or fsync
+ * failed. If writing a manifest fails, the next manifest replaces it, and the files that only the failed one lists are
+ * kept until then. A ledger failure, a corrupt SSTable or an unexpected unchecked exception stops the tasks, and makes
+ * the database read-only. After a corrupt SSTable, the next open rebuilds the index from the ledger.
  *
- * <p>Threading: one step at a time on the threads that it is given; {@link #stop} and {@link #start} from any thread.
+ * <p>Threading: the three tasks of this class run one step at a time on the maintenance thread. Any thread may call
+ * {@link #start} and {@link #stop}.
  */
 public final class IndexMaintenance {
-    /** The most bytes of the ledger that an open must index again after a clean close. */
+    /** The maximum number of ledger bytes that a clean close leaves unflushed, for the next open to replay. */
     private static final long REPLAY_MAX = 1 << 20;
 
-    /** The first pause after a failure. Writers may be waiting, and a disk is often back at once. */
+    /**
+     * The first retry delay after a failure. It is short, because writers may be stalled and a disk error is often
+     * transient.
+     */
     private static final Duration FIRST_PAUSE = Duration.ofMillis(10);
 
-    /** The longest pause of work that others may be waiting for. */
+    /** The longest retry delay of the tasks that writers may be waiting for. */
     private static final Duration AWAITED_PAUSE_MAX = Duration.ofSeconds(1);
 
     private static final Logger LOG = LoggerFactory.getLogger(IndexMaintenance.class);
@@ -76,25 +81,38 @@ public final class IndexMaintenance {
 
     private final Duty flushing;
     private final Duty erasing;
-    private final Duty mending;
+    private final Duty treeRepair;
 
     private volatile boolean stopping;
     private final AtomicLong flushes = new AtomicLong();
 
-    /** Changed by the maintenance thread; after {@link #stop}, by the thread that closes. */
+    /**
+     * The version in the last manifest that was written. The maintenance thread changes it or, after {@link #stop}, the
+     * closing thread.
+     */
     private volatile IndexVersion version;
 
-    /** Greater than every file number used so far, including those of failed attempts. */
+    /** The next SSTable number: greater than every number used so far, including those of failed attempts. */
     @GuardedBy("this")
     private long nextFileNumber;
 
-    /** SSTables that are named by a manifest whose write failed. That manifest may be on the disk nevertheless. */
-    private final Set<Long> doubtful = new HashSet<>();
+    /**
+     * The numbers of the new SSTables in a manifest whose write failed. That manifest may have reached the disk, so
+     * they are kept until the next one is written.
+     */
+    private final Set<Long> inDoubtFiles = new HashSet<>();
 
-    /** The end of the entries whose erasures were carried out and are not in the manifest yet; -1 if there are none. */
+    /**
+     * The exclusive end of the sequences whose erasures were carried out but are not recorded in the manifest yet; -1
+     * if there are none.
+     */
     private long erasedThrough = -1;
 
-    /** @param shared has threads that run the work of several databases; null if this one gets two of its own */
+    /**
+     * Creates the tasks without starting them.
+     *
+     * @param shared the thread pools that several databases share; null if this database gets two threads of its own
+     */
     public IndexMaintenance(
             @Nullable SharedResources shared,
             FileSystem fileSystem,
@@ -110,7 +128,7 @@ public final class IndexMaintenance {
         this.ledger = ledger;
         this.version = version;
         this.timings = options.timings();
-        this.eraser = new ErasureExecutor(ledger, index.erasures(), this::pauseErasing);
+        this.eraser = new ErasureExecutor(ledger, index.erasures(), this::yieldDuringErasure);
         this.shared = shared;
         this.flushing = duty("flush", "flushing the index", this::flushStep)
                 .behind("memtables", () -> index.state().frozen().size())
@@ -120,13 +138,16 @@ public final class IndexMaintenance {
                 .behind("values", index.erasures()::pending)
                 .check(State.STOPPED, index.erasures()::unresolvable)
                 .whenFailing(index.erasures()::failed);
-        this.mending = duty("ledger_tree", "building the ledger tree again", () -> StepResult.moreIf(repairTree()))
+        this.treeRepair = duty("ledger_tree", "building the ledger tree again", () -> StepResult.moreIf(repairTree()))
                 .check(State.OVERDUE, () -> options.readOnly() ? null : treeProblem());
         this.compactor = new CompactionWorker(fileSystem, directory, options, index, new ManifestOwner());
         compactor.duty().check(State.STOPPED, this::endReason);
     }
 
-    /** These duties end last, because writers wait for them. */
+    /**
+     * Creates a maintenance task. At a close it is stopped after the database's other tasks, because writers may be
+     * waiting for it.
+     */
     private Duty duty(String name, String work, Duty.Step step) {
         return new Duty(name, work, () -> guarded(step))
                 .retryAfter(FIRST_PAUSE, AWAITED_PAUSE_MAX)
@@ -135,21 +156,24 @@ public final class IndexMaintenance {
     }
 
     private List<Duty> duties() {
-        return List.of(flushing, erasing, mending, compactor.duty());
+        return List.of(flushing, erasing, treeRepair, compactor.duty());
     }
 
-    /** Lists the duties. They are off until {@link #start}, so a read-only database can show what waits for them. */
+    /**
+     * Registers the background tasks for health reports. They are off until {@link #start}, so a read-only database can
+     * still show their backlog.
+     */
     public void listIn(Duties list) {
         duties().forEach(list::add);
     }
 
     public void start() {
-        Duty.start("maintenance", shared == null ? null : shared.threads(), List.of(flushing, erasing, mending));
+        Duty.start("maintenance", shared == null ? null : shared.threads(), List.of(flushing, erasing, treeRepair));
         Duty.start("compaction", shared == null ? null : shared.compactionThreads(), List.of(compactor.duty()));
         index.onWork(this::wake);
         index.sstables().deleteInBackground(flushing::wake);
         index.erasures().onGathered(erasing::wake);
-        ledger.tree().onRepairNeeded(mending::wake);
+        ledger.tree().onRepairNeeded(treeRepair::wake);
         wake();
     }
 
@@ -189,9 +213,9 @@ public final class IndexMaintenance {
     }
 
     /**
-     * Stops compacting and flushing, and waits for the end of the current step.
+     * Stops all maintenance and compaction, and waits for the running steps to end.
      *
-     * @throws IOException if the index is damaged and the manifest could not be replaced
+     * @throws IOException if the index is corrupt and the manifest could not be replaced
      */
     public void stop() throws IOException {
         cancel();
@@ -204,8 +228,8 @@ public final class IndexMaintenance {
     }
 
     /**
-     * Writes a manifest without files, so that the next open rebuilds the index. It still records how far the ledger
-     * was synced.
+     * Writes a manifest without SSTables, so that the next open rebuilds the index. That manifest still records how far
+     * the ledger was synced.
      */
     private void discardIndex() throws IOException {
         if (!version.files().isEmpty()) {
@@ -214,13 +238,13 @@ public final class IndexMaintenance {
         }
     }
 
-    /** Takes a step, and ends all work after a failure that must not be retried. */
+    /** Runs one step of a task, and stops all tasks after a failure that must not be retried. */
     private StepResult guarded(Duty.Step step) throws IOException {
         try {
-            IOException damage = index.damage();
-            if (damage != null) {
+            IOException corruption = index.damage();
+            if (corruption != null) {
                 discardIndex();
-                throw damage;
+                throw corruption;
             }
         } catch (IOException | RuntimeException | Error e) {
             end(e);
@@ -229,8 +253,8 @@ public final class IndexMaintenance {
         try {
             return step.run();
         } catch (IOException | OutOfMemoryError e) {
-            boolean shown = index.state().tables().version() == version;
-            if (ledger.failure() != null || !shown) {
+            boolean installed = index.state().tables().version() == version;
+            if (ledger.failure() != null || !installed) {
                 end(e);
             }
             throw e;
@@ -262,7 +286,10 @@ public final class IndexMaintenance {
         return cause == null ? null : "there are no proofs until the ledger tree is rebuilt: " + cause.getMessage();
     }
 
-    /** Commits a finished compaction first: that is quick, and lets the worker begin the next one during the flush. */
+    /**
+     * Commits a finished compaction, if there is one, and then flushes one memtable. The commit is quick, and lets the
+     * next compaction run during the flush.
+     */
     private StepResult flushStep() throws IOException {
         fromCompactor.runPending();
         return StepResult.moreIf(index.failure() == null && flushOldest());
@@ -284,7 +311,7 @@ public final class IndexMaintenance {
             return false;
         }
         try {
-            tree.repair(ledger::head, index.commitLock(), this::pauseRepair);
+            tree.repair(ledger::head, index.commitLock(), this::yieldDuringRepair);
             LOG.info("the ledger tree was rebuilt");
         } catch (CancellationException e) {
             LOG.debug("rebuilding the ledger tree was cancelled because the database is being closed");
@@ -292,19 +319,23 @@ public final class IndexMaintenance {
         return true;
     }
 
-    /** Called during a repair of the ledger tree. Flushes waiting memtables first, so that writers need not wait. */
-    private boolean pauseRepair() {
+    /**
+     * Runs pending flushes and erasures in the middle of a Merkle tree repair, so that writers do not stall. Returns
+     * whether the repair must be cancelled.
+     */
+    private boolean yieldDuringRepair() {
         flushMeanwhile();
         while (erasing.attempt()) {
-            // A repair may take long, and values should be erased soon.
+            // A repair may take long, and must not delay erasures.
         }
         return stopping;
     }
 
     /**
-     * Called between the values and files of a step of erasures. It throws if the manifest must not change any more.
+     * Runs pending flushes between the values and files of an erasure step. Throws if the index has failed, because the
+     * manifest must not change any more then.
      */
-    private void pauseErasing() throws IOException {
+    private void yieldDuringErasure() throws IOException {
         erasing.progress();
         flushMeanwhile();
         if (index.failure() != null) {
@@ -313,9 +344,9 @@ public final class IndexMaintenance {
     }
 
     private void flushMeanwhile() {
-        mending.progress();
+        treeRepair.progress();
         while (flushing.attempt()) {
-            // One memtable after the other.
+            // Each attempt flushes one memtable.
         }
     }
 
@@ -324,18 +355,19 @@ public final class IndexMaintenance {
         return nextFileNumber++;
     }
 
-    /** Flushes all waiting memtables. Only this caller may be working on the index. */
+    /** Flushes all frozen memtables. The background tasks must have stopped. */
     private void flushAll() throws IOException {
         while (flushOldest()) {
-            // One after the other.
+            // Each call flushes one memtable.
         }
     }
 
     /**
-     * Stops, and leaves little work for the next open.
+     * Stops the background tasks, and flushes enough that the next open has little to replay.
      *
-     * @param engineFailed whether the memtable may contain only a part of a block of the ledger. It is not flushed then
-     * @throws IOException as {@link #stop} and {@link #flushBeforeClose()}
+     * @param engineFailed whether a write has failed, so that the memtable may hold only part of a block. Nothing is
+     *     flushed then
+     * @throws IOException if the ledger failed, or if the index is corrupt and the manifest could not be replaced
      */
     public void close(boolean engineFailed) throws IOException {
         stop();
@@ -345,8 +377,8 @@ public final class IndexMaintenance {
     }
 
     /**
-     * Carries out pending erasures, and flushes enough that the next open has little to do. Only this caller may be
-     * working on the index. If something fails, the next open does it from the ledger.
+     * Carries out the pending erasures, and flushes enough that the next open has little to replay. The background
+     * tasks must have stopped. If this fails, the next open redoes the work from the ledger.
      *
      * @throws IOException if the ledger failed
      */
@@ -368,7 +400,7 @@ public final class IndexMaintenance {
     private void flushBeforeClose(LedgerPoint head) throws IOException {
         flushAll();
         while (eraseSome()) {
-            // Some more.
+            // Each call carries out one round of erasures.
         }
         LedgerPoint reached = version.reached();
         LedgerPoint from = reached == null ? Ledger.GENESIS : reached;
@@ -394,7 +426,10 @@ public final class IndexMaintenance {
         return true;
     }
 
-    /** The version that records the erasures carried out so far, if every entry below {@code entries} is synced. */
+    /**
+     * Returns a version that records the erasures carried out so far, or {@code before} if there is nothing new. All
+     * entries below the sequence {@code entries} must be synced.
+     */
     private IndexVersion afterErasures(IndexVersion before, long entries) throws IOException {
         long through = index.erasures().doneThrough(entries);
         return through > before.erasuresDoneThrough()
@@ -408,7 +443,7 @@ public final class IndexMaintenance {
             // Write a manifest first, so that SSTables without a manifest always mean that the manifest was lost.
             commit(IndexVersion.begun(), null);
         }
-        // Both come before the SSTable, so that their failure leaves none behind.
+        // Sync the ledger and save the spans before writing the SSTable, so that a failure leaves no orphaned file.
         ledger.sync();
         assert ledger.syncedBlocks() >= frozen.reached().blocks() : "the index would outlive its blocks";
         index.tableSpans().save(ledger, frozen.reached());
@@ -418,7 +453,7 @@ public final class IndexMaintenance {
         SstableSummary summary = MemtableWriter.write(frozen.memtable(), fileSystem, root, number, expiries);
         IndexVersion flushed =
                 version.afterFlush(List.of(CompactionJob.info(summary, 0)), ledger.ledgerId(), frozen.reached());
-        // The next open then need not search the flushed entries for pending erasures.
+        // Record the finished erasures too, so that the next open need not search the flushed entries for pending ones.
         IndexVersion next = afterErasures(flushed, frozen.reached().entries());
         commit(known == null ? next : next.withExpiries(expiries), frozen);
         index.erasures().recorded(next.erasuresDoneThrough());
@@ -430,7 +465,7 @@ public final class IndexMaintenance {
     private void commit(IndexVersion next, IndexState.@Nullable FrozenMemtable flushed) throws IOException {
         Set<Long> added = fileNumbers(next);
         added.removeAll(fileNumbers(version));
-        doubtful.addAll(added);
+        inDoubtFiles.addAll(added);
         fileSystem.syncDirectory(directory);
         Manifest.write(fileSystem, directory, next);
         version = next;
@@ -438,9 +473,9 @@ public final class IndexMaintenance {
         compactor.reportBacklog();
         compactor.duty().wake();
         index.sstables().deleteUnused();
-        doubtful.removeAll(added);
-        doubtful.forEach(index.sstables()::deleteFile);
-        doubtful.clear();
+        inDoubtFiles.removeAll(added);
+        inDoubtFiles.forEach(index.sstables()::deleteFile);
+        inDoubtFiles.clear();
     }
 
     private static Set<Long> fileNumbers(IndexVersion version) {
@@ -452,8 +487,8 @@ public final class IndexMaintenance {
     }
 
     /** Bytes of a version's SSTables that wait to be compacted. Any thread. */
-    public long compactionDebt(IndexVersion of) {
-        return compactor.debt(of);
+    public long compactionDebt(IndexVersion version) {
+        return compactor.debt(version);
     }
 
     public long compactions() {

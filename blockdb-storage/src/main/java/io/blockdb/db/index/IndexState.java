@@ -9,27 +9,31 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The parts of the index at one moment. Never changed, only replaced as a whole, so readers need no lock.
+ * The memtables and SSTables that make up the index at one point in time, like RocksDB's SuperVersion. It is replaced
+ * as a whole and never changed, so readers need no lock.
  *
- * @param active receives the newest entries
- * @param frozen full memtables that wait to be flushed, newest first
- * @param tables the SSTables
- * @param expiries has at least the entries of the memtables that expire
+ * @param active the memtable that receives new entries
+ * @param frozen the immutable memtables that wait to be flushed, newest first
+ * @param tables the current version of the SSTables
+ * @param expiries the expiry index, which covers at least the entries of the memtables
  */
 public record IndexState(Memtable active, List<FrozenMemtable> frozen, LiveSstables tables, ExpiryIndex expiries) {
-    /** An index with no entries in memory. */
+    /** Creates a state with an empty active memtable and no frozen ones. */
     IndexState(LiveSstables tables) {
         this(new Memtable(), List.of(), tables, new ExpiryIndex());
     }
 
     /**
-     * A full memtable.
+     * An immutable memtable that waits to be flushed.
      *
-     * @param reached the end of its last entry's block in the ledger
+     * @param reached the ledger point after the last block that the memtable covers
      */
     public record FrozenMemtable(Memtable memtable, LedgerPoint reached) {}
 
-    /** As {@link ExpiryIndex#spans}, for the whole index; null if the expiries of the SSTables are unknown. */
+    /**
+     * Returns spans of sequences that include every entry of a table that expires between two times (inclusive, in
+     * microseconds since the epoch). The spans may overlap. Returns null if the SSTables have no expiry index yet.
+     */
     public @Nullable List<ExpiryIndex.Span> expiring(TableName table, long fromTime, long toTime) {
         ExpiryIndex stored = tables.version().expiries();
         return stored == null
@@ -39,7 +43,7 @@ public record IndexState(Memtable active, List<FrozenMemtable> frozen, LiveSstab
                         .toList();
     }
 
-    /** The oldest memtable that waits to be flushed, or null. */
+    /** Returns the frozen memtable that is flushed next, or null if there is none. */
     @Nullable
     FrozenMemtable oldest() {
         return frozen.isEmpty() ? null : frozen.get(frozen.size() - 1);

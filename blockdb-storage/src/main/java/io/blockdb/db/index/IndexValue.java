@@ -14,8 +14,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The index value of an entry. It contains a small value itself, or the place of the value in the ledger.
- *
+ * What the index stores for an entry: its flags and expiry time, and either the value itself (inline) or the value's
+ * location in the ledger.
  * <pre>
  *   0  1  flags: bit 0 delete, bit 1 expires, bit 2 the value is in the ledger, bit 3 it has a salt
  *   .  8  expires_at, if bit 1 is set
@@ -23,63 +23,77 @@ import org.jspecify.annotations.Nullable;
  *         frame in the segment, length of the value
  * </pre>
  *
- * <p>Stored in SSTables, whose checksums cover it. History: version 1, BlockDB 0.1.
+ * <p>This encoding is stored in SSTables, whose checksums cover it. It is format version 1, since BlockDB 0.1.
  */
 public final class IndexValue {
     private static final int DELETE = 1;
     private static final int EXPIRES = 2;
-    private static final int PLACED = 4;
+    private static final int IN_LEDGER = 4;
     private static final int SALTED = 8;
-    private static final int KNOWN = DELETE | EXPIRES | PLACED | SALTED;
+    private static final int KNOWN = DELETE | EXPIRES | IN_LEDGER | SALTED;
 
     private final int flags;
     private final long expiresAt;
     private final byte[] array;
     private final int valueOffset;
     private final int valueLength;
-    private final @Nullable ValueLocation place;
+    private final @Nullable ValueLocation location;
 
     private IndexValue(
-            int flags, long expiresAt, byte[] array, int valueOffset, int valueLength, @Nullable ValueLocation place) {
+            int flags,
+            long expiresAt,
+            byte[] array,
+            int valueOffset,
+            int valueLength,
+            @Nullable ValueLocation location) {
         this.flags = flags;
         this.expiresAt = expiresAt;
         this.array = array;
         this.valueOffset = valueOffset;
         this.valueLength = valueLength;
-        this.place = place;
+        this.location = location;
     }
 
     /**
-     * Encodes the index value of an entry. {@code place} is the place of the value's own frame in the ledger, or null
-     * if it has none.
+     * Appends the index value of an entry to {@code out}.
+     *
+     * @param expiresAt the expiry time in microseconds since the epoch, or 0 for none
+     * @param location the location of the value's own frame in the ledger, or null to store the value inline
      */
-    public static void encode(ByteWriter out, int kind, long expiresAt, byte[] value, @Nullable ValueLocation place) {
+    public static void encode(
+            ByteWriter out, int kind, long expiresAt, byte[] value, @Nullable ValueLocation location) {
         int flags = (kind == EntryLeaf.KIND_DELETE ? DELETE : 0)
                 | (expiresAt != 0 ? EXPIRES : 0)
-                | (place != null ? PLACED : 0)
-                | (place != null && place.saltLength() > 0 ? SALTED : 0);
+                | (location != null ? IN_LEDGER : 0)
+                | (location != null && location.saltLength() > 0 ? SALTED : 0);
         out.u8(flags);
         if (expiresAt != 0) {
             out.i64(expiresAt);
         }
-        if (place == null) {
+        if (location == null) {
             out.bytes(value);
         } else {
-            out.varint(place.segment()).varint(place.offset()).varint(place.valueLength());
+            out.varint(location.segment()).varint(location.offset()).varint(location.valueLength());
         }
     }
 
-    /** If the value is invalid, the exception names no file. {@link LsmIndex#decode} finds that. */
+    /**
+     * Decodes the value of a point lookup. If it is malformed, the exception names no file; {@link LsmIndex#decode}
+     * adds that.
+     */
     public static IndexValue decode(IndexHit hit) throws CorruptionException {
         return decode(hit.array(), hit.offset(), hit.length());
     }
 
-    /** Decodes the value of the entry at which a cursor is. It is valid only as long as the cursor's own value. */
+    /**
+     * Decodes the value of a cursor's current entry without copying. The result is valid only as long as the cursor's
+     * own value array.
+     */
     public static IndexValue decode(EntryCursor at) throws CorruptionException {
         return decodeFrom(at, at.valueArray(), at.valueOffset());
     }
 
-    /** As {@link #decode(EntryCursor)}, but the result stays valid when the cursor moves on. */
+    /** Decodes the value of a cursor's current entry from a copy, which stays valid when the cursor moves. */
     public static IndexValue decodeCopy(EntryCursor at) throws CorruptionException {
         byte[] copy = Arrays.copyOfRange(at.valueArray(), at.valueOffset(), at.valueOffset() + at.valueLength());
         return decodeFrom(at, copy, 0);
@@ -105,19 +119,22 @@ public final class IndexValue {
             throw in.corrupt(0, "index entry has unknown flags %02x".formatted(flags));
         }
         long expiresAt = (flags & EXPIRES) != 0 ? in.i64() : 0;
-        ValueLocation place = null;
-        if ((flags & PLACED) != 0) {
-            place = new ValueLocation(
+        ValueLocation location = null;
+        if ((flags & IN_LEDGER) != 0) {
+            location = new ValueLocation(
                     in.varint(),
                     in.varint(),
                     in.varint(EntryLeaf.KEY_PLUS_VALUE_MAX, "length of the value"),
                     (flags & SALTED) != 0 ? EntryLeaf.SALT_LENGTH : 0);
             in.expectEnd("index entry");
         }
-        return new IndexValue(flags, expiresAt, array, in.position(), in.remaining(), place);
+        return new IndexValue(flags, expiresAt, array, in.position(), in.remaining(), location);
     }
 
-    /** The {@link #expiresAt()} of an encoded index value. It decodes only one that expires. */
+    /**
+     * Returns the expiry time in an encoded index value, in microseconds since the epoch, or 0 if it has none. Only a
+     * value that expires is decoded.
+     */
     public static long expiresAt(byte[] array, int offset, int length) throws CorruptionException {
         return length > 0 && (array[offset] & EXPIRES) != 0 ? decode(array, offset, length).expiresAt : 0;
     }
@@ -134,25 +151,25 @@ public final class IndexValue {
         return expiresAt;
     }
 
-    /** Since when an entry that {@link #hides} its key does so; 0 for a delete. */
+    /** Returns the time from which an entry that {@link #hides} its key does so: its expiry time, or 0 for a delete. */
     public long expiredAt() {
         return isDelete() ? 0 : expiresAt;
     }
 
-    /** Whether the entry has expired at a time. */
+    /** Returns whether the entry has expired at a time, in microseconds since the epoch. */
     boolean isExpired(long timeMicros) {
         return expiresAt != 0 && expiresAt <= timeMicros;
     }
 
-    /** Whether the entry makes its key absent at a time. */
+    /** Returns whether the entry makes its key absent at a time, because it is a tombstone or has expired. */
     public boolean hides(long timeMicros) {
         return isDelete() || isExpired(timeMicros);
     }
 
-    /** The place of the value in the ledger, or null if the value is inline. */
+    /** Returns the location of the value in the ledger, or null if the value is inline. */
     @Nullable
     public ValueLocation place() {
-        return place;
+        return location;
     }
 
     /** A copy of the inline value. */
@@ -162,12 +179,12 @@ public final class IndexValue {
 
     /** The value, read from the ledger if it is not inline. */
     public byte[] read(Ledger ledger) throws IOException {
-        return place == null ? inlineValue() : ledger.value(place).value();
+        return location == null ? inlineValue() : ledger.value(location).value();
     }
 
     /** Length of the value in bytes. */
     public int valueLength() {
-        return place != null ? place.valueLength() : valueLength;
+        return location != null ? location.valueLength() : valueLength;
     }
 
     /** Whether the inline value equals {@code other}. */

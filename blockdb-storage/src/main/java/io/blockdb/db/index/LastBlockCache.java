@@ -12,38 +12,45 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Reads blocks without the values that have their own frames, and caches the last ones.
- * A caller that needs many entries of a block reads it only once. One that moves forward in small steps gets the
- * next blocks too, because finding a block costs as much as reading a hundred small ones.
+ * Reads ledger blocks by sequence, and caches the recent ones, so that a caller that needs many entries of a block
+ * reads it only once. The blocks come without their large or salted values, which have their own frames. If the caller
+ * moves forward in small steps, the cache reads ahead, because locating a block costs as much as reading a hundred
+ * small ones.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class LastBlockCache {
-    /** Retention erases table by table within a few megabytes of the ledger, whose blocks may mix all these tables. */
+    /**
+     * The capacity of the cache for erasures. Retention erases table by table within a few megabytes of the ledger,
+     * whose blocks may mix all those tables.
+     */
     private static final long ERASED_BYTES = 8 << 20;
 
-    /** Room for the blocks of one read, including those that are read ahead. */
+    /** The capacity of the cache for one operation: enough for the blocks of one read, including the read-ahead. */
     private static final long ONE_READ_BYTES = 1 << 20;
 
-    /** About the memory of a block besides its bytes. */
+    /** The estimated heap overhead of a cached block, in addition to its content. */
     private static final int BLOCK_BYTES = 500;
 
-    /** A caller moves in small steps if it skips fewer entries than this. */
+    /** The cache reads ahead if a request skips fewer than this many entries after a cached block. */
     private static final int SKIPPED_MAX = 16;
 
     private static final int AHEAD_ENTRIES_MAX = 128;
 
-    /** Compressed values can make a block much larger in memory than on the disk. */
+    /**
+     * The limit on the heap size of the blocks that one read adds to the cache. Compressed values can make a block much
+     * larger in memory than on disk.
+     */
     private static final int AHEAD_BYTES_MAX = 256 << 10;
 
     private final Ledger ledger;
 
-    /** By first sequence. */
+    /** The cached blocks, keyed by their first sequence. */
     private final SortedCache<LedgerBlock> blocks;
 
     private record Settled(LedgerBlock block, long bytes) {}
 
-    /** A cache for one operation. It has its own small memory, which needs no closing. */
+    /** Creates a cache for one operation. It has a small memory pool of its own, and needs no closing. */
     public LastBlockCache(Ledger ledger) {
         this(ledger, new SortedCache<>(new CachePool(ONE_READ_BYTES), ONE_READ_BYTES));
     }
@@ -53,13 +60,13 @@ public final class LastBlockCache {
         this.blocks = blocks;
     }
 
-    /** A cache that lives as long as the ledger, for looking up the entries that erasures name. */
+    /** Creates a cache that lives as long as the ledger, for looking up the entries that erasures refer to. */
     public static LastBlockCache ofErased(Ledger ledger) {
         return new LastBlockCache(ledger, ledger.caches().newSortedCache(ERASED_BYTES));
     }
 
     /**
-     * The block that contains a sequence.
+     * Returns the block that contains a sequence.
      *
      * @throws IllegalArgumentException if the ledger has no such sequence
      */
@@ -76,12 +83,15 @@ public final class LastBlockCache {
         return read.get(0);
     }
 
-    /** The last entry that is worth reading together with a sequence. */
+    /** Returns the last sequence to read ahead to, which is before the next cached block. */
     private long lastAhead(long sequence) {
         return Math.min(sequence + AHEAD_ENTRIES_MAX, blocks.keyAbove(sequence) - 1);
     }
 
-    /** Prepares blocks for the cache. Only the first one is needed, so only its damage is reported. */
+    /**
+     * Decodes and measures blocks for the cache, up to the read-ahead limit. Only the first block was requested, so
+     * corruption in a later one just ends the list.
+     */
     private static List<Settled> settle(List<LedgerBlock> read) throws CorruptionException {
         List<Settled> settled = new ArrayList<>();
         for (long total = 0; settled.size() < read.size() && total < AHEAD_BYTES_MAX; ) {
@@ -90,9 +100,9 @@ public final class LastBlockCache {
                 int size = BLOCK_BYTES + block.settle();
                 settled.add(new Settled(block, size));
                 total += size;
-            } catch (CorruptionException damage) {
+            } catch (CorruptionException corruption) {
                 if (settled.isEmpty()) {
-                    throw damage;
+                    throw corruption;
                 }
                 break;
             }
@@ -100,7 +110,9 @@ public final class LastBlockCache {
         return settled;
     }
 
-    /** The value of an entry in a block that {@link #of} returned. */
+    /**
+     * Returns the value of an entry in a block from {@link #of}, and reads it from the ledger if it has its own frame.
+     */
     public StoredValue value(LedgerBlock block, int index) throws IOException {
         ValueLocation place = block.valuePlace(index);
         return place == null ? block.value(index) : ledger.value(place);

@@ -18,15 +18,19 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Some consecutive blocks in memory, with their entries grouped by table. A table's scan looks only at its own entries.
+ * A run of consecutive ledger blocks in memory, with their entries grouped by table, so that the scan of a table visits
+ * only that table's entries.
  *
  * <p>Threading: immutable after {@link #read}.
  */
 final class LedgerChunk {
-    /** A chunk ends with the block that makes it larger than this. */
+    /** The target heap size of a chunk. The block that reaches this size is the chunk's last. */
     static final int BYTES_MAX = 256 << 10;
 
-    /** About the memory of a block besides its bytes, and of a table in {@link #tables}. */
+    /**
+     * The estimated heap overhead of a block, in addition to its content. {@link #TABLE_BYTES} is that of an element of
+     * {@link #tables}.
+     */
     private static final int BLOCK_BYTES = 500;
 
     private static final int TABLE_BYTES = 200;
@@ -36,7 +40,7 @@ final class LedgerChunk {
     private long bytes;
     private boolean hasErasableValues;
 
-    /** A block that many scans share. */
+    /** A ledger block that many scans share, with its leaf hashes computed on demand. */
     static final class Block {
         final LedgerBlock content;
         private volatile byte @Nullable [] leafHashes;
@@ -45,7 +49,10 @@ final class LedgerChunk {
             this.content = content;
         }
 
-        /** The hashes of all entries. The first call compares them with their root in the header. */
+        /**
+         * Returns the concatenated leaf hashes of the block's entries. The first call verifies them against the Merkle
+         * root in the header.
+         */
         byte[] checkedLeafHashes() throws CorruptionException {
             byte[] hashes = leafHashes;
             if (hashes == null) {
@@ -57,8 +64,8 @@ final class LedgerChunk {
     }
 
     /**
-     * The entries of a table in the order of the ledger: the number of the block in the high half, the index in the
-     * low.
+     * The positions of one table's entries, in ledger order. Each has the block's index in the chunk in its upper 32
+     * bits, and the entry's index in the block in its lower 32.
      */
     private static final class Positions {
         private long[] values = new long[2];
@@ -75,9 +82,9 @@ final class LedgerChunk {
     private LedgerChunk() {}
 
     /**
-     * Reads blocks until the chunk is full or has the sequences below {@code end}.
+     * Reads blocks until the chunk is full or includes all sequences below {@code end}.
      *
-     * @param before the point before the first block; null to begin with the block of {@code sequence}
+     * @param before the ledger point at which to begin; null to begin with the block that contains {@code sequence}
      */
     static LedgerChunk read(Ledger ledger, long sequence, @Nullable LedgerPoint before, long end) throws IOException {
         LedgerChunk chunk = new LedgerChunk();
@@ -85,7 +92,7 @@ final class LedgerChunk {
             chunk.add(ledger.blockOfSequence(sequence));
         }
         LedgerPoint start = before != null ? before : chunk.end();
-        // A large window would read much that belongs to the next chunk.
+        // Use a small read buffer, because a large one would read much that belongs to the next chunk.
         try (LedgerCursor cursor = ledger.blocksFrom(start).fewBlocks()) {
             while (cursor.point().entries() < end && chunk.bytes < BYTES_MAX) {
                 chunk.add(Objects.requireNonNull(cursor.next(), "the ledger ends before an entry that was applied"));
@@ -112,7 +119,7 @@ final class LedgerChunk {
         blocks.add(new Block(block));
     }
 
-    /** About how much memory it takes. */
+    /** Returns the estimated heap size of the chunk. */
     long bytes() {
         return bytes;
     }
@@ -129,19 +136,19 @@ final class LedgerChunk {
         return blocks.get(0).content.header().height();
     }
 
-    /** The point after the last block. */
+    /** Returns the ledger point after the chunk's last block. */
     LedgerPoint end() {
         return blocks.get(blocks.size() - 1).content.pointBehind();
     }
 
-    /** The block of a height; null if the chunk lacks it. */
+    /** Returns the block at a height, or null if it is not in this chunk. */
     @Nullable
     LedgerBlock blockAt(long height) {
         long number = height - firstHeight();
         return number >= 0 && number < blocks.size() ? blocks.get((int) number).content : null;
     }
 
-    /** The block of a sequence, which the chunk must have. */
+    /** Returns the block that contains a sequence, which must be in this chunk. */
     LedgerBlock blockOf(long sequence) {
         return blocks.get(numberOf(sequence)).content;
     }
@@ -160,7 +167,10 @@ final class LedgerChunk {
         return low;
     }
 
-    /** The entries of a table from a sequence, which the chunk must have, to before {@code end}. */
+    /**
+     * Returns the chunk's entries of a table with sequences in {@code [from, end)}. The sequence {@code from} must be
+     * in this chunk.
+     */
     List<TableEntry> entries(TableName table, long from, long end) {
         Positions positions = tables.get(table);
         if (positions == null) {

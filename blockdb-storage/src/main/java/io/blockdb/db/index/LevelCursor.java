@@ -10,13 +10,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cursor over the entries of one table in a level whose SSTables do not overlap. Only the current file is open, so
- * the cost of a seek does not depend on the number of files.
+ * A concatenating cursor over one table's entries in a level whose SSTables do not overlap. Only the current file is
+ * open, so a seek opens no more files as the level grows.
  *
- * <p>The files must exist while the cursor is open. Threading: one thread at a time.
+ * <p>The caller must keep the files from being deleted while the cursor is open. Threading: not thread-safe.
  */
 public final class LevelCursor implements EntryCursor {
-    /** Opens an SSTable. The caller closes it. */
+    /** Opens an SSTable, which the cursor closes when it leaves the file. */
     @FunctionalInterface
     public interface SstableOpener {
         SharedSstable open(SstableInfo file) throws IOException;
@@ -26,13 +26,17 @@ public final class LevelCursor implements EntryCursor {
     private final List<SstableInfo> files;
     private final SstableOpener opener;
 
-    /** Index of the open file, or -1. */
+    /** The position of the open SSTable in {@link #files}, or -1 if none is open. */
     private int current = -1;
 
     private @Nullable SharedSstable shared;
     private @Nullable EntryCursor entries;
 
-    /** @param files the files of one level that may contain entries of the table, ordered by key; at least one */
+    /**
+     * Creates a cursor that is at no entry.
+     *
+     * @param files the SSTables of one level that may contain entries of the table, ordered by key; at least one
+     */
     public LevelCursor(TableName table, List<SstableInfo> files, SstableOpener opener) {
         this.table = table;
         this.files = files;
@@ -58,13 +62,13 @@ public final class LevelCursor implements EntryCursor {
     @Override
     public boolean seek(byte[] key, long sequence) throws IOException {
         int file = firstEndingAtOrAfter(key);
-        return (file < files.size() && turnTo(file).seek(key, sequence)) || firstFrom(file + 1);
+        return (file < files.size() && switchTo(file).seek(key, sequence)) || firstFrom(file + 1);
     }
 
     @Override
     public boolean seekBefore(byte[] key, long sequence) throws IOException {
         int file = firstEndingAtOrAfter(key);
-        return (file < files.size() && turnTo(file).seekBefore(key, sequence)) || lastFrom(file - 1);
+        return (file < files.size() && switchTo(file).seekBefore(key, sequence)) || lastFrom(file - 1);
     }
 
     @Override
@@ -77,29 +81,34 @@ public final class LevelCursor implements EntryCursor {
         return open().previous() || lastFrom(current - 1);
     }
 
-    /** Moves to the first entry at or after the beginning of a file. */
+    /** Moves to the table's first entry in the file at this position or a later one. Returns false if there is none. */
     private boolean firstFrom(int file) throws IOException {
         for (int i = file; i < files.size(); i++) {
-            if (turnTo(i).first()) {
+            if (switchTo(i).first()) {
                 return true;
             }
         }
-        leave();
+        closeFile();
         return false;
     }
 
-    /** Moves to the last entry at or before the end of a file. */
+    /**
+     * Moves to the table's last entry in the file at this position or an earlier one. Returns false if there is none.
+     */
     private boolean lastFrom(int file) throws IOException {
         for (int i = Math.min(file, files.size() - 1); i >= 0; i--) {
-            if (turnTo(i).last()) {
+            if (switchTo(i).last()) {
                 return true;
             }
         }
-        leave();
+        closeFile();
         return false;
     }
 
-    /** The first file whose last key is not less than a key, or the number of files. */
+    /**
+     * Returns the position of the first file whose largest key is at or above {@code key}, or the number of files if
+     * there is none.
+     */
     private int firstEndingAtOrAfter(byte[] key) {
         int low = 0;
         int high = files.size();
@@ -115,19 +124,20 @@ public final class LevelCursor implements EntryCursor {
     }
 
     private boolean endsBefore(byte[] largestKey, byte[] key) {
-        // The file may contain entries of this table, so a last key of another table belongs to a later table.
+        // Every file overlaps this table's keys, so if its largest key has another table prefix, it sorts after all of
+        // them.
         return table.isPrefixOf(largestKey, 0, largestKey.length)
                 && Arrays.compareUnsigned(largestKey, table.indexPrefixLength(), largestKey.length, key, 0, key.length)
                         < 0;
     }
 
-    /** A cursor over the entries of a file. Closes the previous file. */
-    private EntryCursor turnTo(int file) throws IOException {
+    /** Returns a cursor over the file at a position, after closing any other open file. */
+    private EntryCursor switchTo(int file) throws IOException {
         EntryCursor open = entries;
         if (open != null && current == file) {
             return open;
         }
-        leave();
+        closeFile();
         SharedSstable opened = opener.open(files.get(file));
         shared = opened;
         current = file;
@@ -136,7 +146,7 @@ public final class LevelCursor implements EntryCursor {
         return open;
     }
 
-    private void leave() {
+    private void closeFile() {
         EntryCursor open = entries;
         SharedSstable opened = shared;
         entries = null;
@@ -200,6 +210,6 @@ public final class LevelCursor implements EntryCursor {
 
     @Override
     public void close() {
-        leave();
+        closeFile();
     }
 }

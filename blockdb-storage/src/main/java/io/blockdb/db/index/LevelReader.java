@@ -18,9 +18,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the SSTables of a version, level by level. The caller keeps the version's files alive, and records damage.
+ * Performs point lookups and opens cursors in the SSTables of a version, level by level. The caller keeps the version's
+ * files from being deleted, and records any corruption.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class LevelReader {
     private final SstableCache cache;
@@ -29,7 +30,10 @@ final class LevelReader {
         this.cache = cache;
     }
 
-    /** The newest entry of a key with a sequence of at most {@code maxSequence}, or null. */
+    /**
+     * Returns the newest entry of a key with a sequence of at most {@code maxSequence}, or null if there is none.
+     * Searches level 0 from newest to oldest, and then at most one file in each deeper level.
+     */
     @Nullable
     IndexHit get(IndexVersion version, byte[] indexKey, long maxSequence) throws IOException {
         for (SstableInfo file : version.level(0)) {
@@ -52,7 +56,10 @@ final class LevelReader {
         return null;
     }
 
-    /** As {@link LsmIndex#acquire}. */
+    /**
+     * Opens an SSTable, which the caller closes. A missing file or an unsupported format is reported as corruption,
+     * because the manifest lists the file.
+     */
     SharedSstable acquire(SstableInfo file) throws IOException {
         try {
             return cache.acquire(file.fileNumber());
@@ -68,7 +75,7 @@ final class LevelReader {
         }
     }
 
-    /** Adds the tables of one file, seeking from table to table. */
+    /** Adds the name of each table that has entries in an SSTable to {@code tables}. It seeks once per table. */
     void addTables(SstableInfo file, Set<TableName> tables) throws IOException {
         try (SharedSstable shared = acquire(file);
                 EntryCursor cursor = shared.table().cursor()) {
@@ -82,9 +89,10 @@ final class LevelReader {
     }
 
     /**
-     * Adds cursors over a table, without the files that have only entries before {@code since}.
+     * Adds cursors that together cover a table's entries in a version. SSTables whose sequences are all below
+     * {@code since} are left out.
      *
-     * @param opened gets the files that the caller must close, also after a failure
+     * @param opened receives the SSTables that the caller must close, also after a failure
      */
     void addCursors(
             IndexVersion version, TableName table, long since, List<EntryCursor> cursors, List<SharedSstable> opened)
@@ -110,7 +118,11 @@ final class LevelReader {
         }
     }
 
-    /** As {@link #addCursors}, with the files whose filters let a key pass. */
+    /**
+     * Adds a cursor for each SSTable that may contain a key, according to its key range and Bloom filter.
+     *
+     * @param opened receives the SSTables that the caller must close, also after a failure
+     */
     void addCursorsAt(
             IndexVersion version, TableName table, byte[] key, List<EntryCursor> cursors, List<SharedSstable> opened)
             throws IOException {

@@ -6,18 +6,22 @@ import io.blockdb.manifest.IndexVersion;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * A version of the set of SSTables with a reader count. Its files are kept while it is current or has readers.
+ * A reference-counted version of the set of SSTables. Its files are not deleted while it is the current version or has
+ * readers.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class LiveSstables {
     private final IndexVersion version;
     private final Runnable whenUnused;
     private final ReaderCount readers = new ReaderCount();
-    /** Whether {@link #whenUnused} was called. */
-    private final AtomicBoolean letGo = new AtomicBoolean();
+    /** Whether {@link #whenUnused} has been run. */
+    private final AtomicBoolean released = new AtomicBoolean();
 
-    /** Reads until a compaction pays. Concurrent reads may be counted as one. Nobody writes it once it is 0. */
+    /**
+     * The number of reads that remain until compacting level 0 early pays off. It is updated without synchronisation,
+     * so concurrent reads may count as one. It is not written once it is 0.
+     */
     private long readsLeft;
 
     private volatile boolean readOften;
@@ -45,12 +49,15 @@ public final class LiveSstables {
         return left == 1;
     }
 
-    /** Whether the version is read so often that level 0 should be compacted before it is full. */
+    /** Returns whether this version has been read so often that level 0 should be compacted before it is full. */
     boolean isReadOften() {
         return readOften;
     }
 
-    /** Registers a reader. Returns false if a newer version has replaced this one. */
+    /**
+     * Registers a reader, which must later call {@link #release}. Returns false, and registers nothing, if a newer
+     * version has replaced this one.
+     */
     public boolean acquire() {
         if (readers.enter()) {
             return true;
@@ -59,20 +66,20 @@ public final class LiveSstables {
         return false;
     }
 
-    /** Ends what {@link #acquire} began. */
+    /** Unregisters a reader that {@link #acquire} has registered. */
     public void release() {
         readers.leave();
         releaseIfUnused();
     }
 
-    /** Called once, when a newer version replaces this one. */
+    /** Marks this version as replaced, so that its files are released after its last reader. Called once. */
     void retire() {
         readers.shut();
         releaseIfUnused();
     }
 
     private void releaseIfUnused() {
-        if (readers.isOver() && letGo.compareAndSet(false, true)) {
+        if (readers.isOver() && released.compareAndSet(false, true)) {
             whenUnused.run();
         }
     }

@@ -36,21 +36,23 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The LSM index. The newest entries are in the active memtable, older ones in memtables that wait to be flushed, the
- * rest in SSTables. The index is derived from the ledger, so losing it loses no data.
+ * An LSM tree that maps table, key and sequence to an {@link IndexValue}. The newest entries are in the active
+ * memtable, older ones in frozen memtables that wait to be flushed, and the oldest in SSTables. A database has one as
+ * its primary index, and one inside each secondary index. The index is derived from the ledger, so losing it loses no
+ * data.
  *
- * <p>The committer inserts entries. When the memtable is full, the committer freezes it and starts a new one. {@link
- * IndexMaintenance} flushes and compacts in the background. If too many memtables or level-0 SSTables wait for it, the
- * committer waits too ({@link WriteStallController}). This bounds the memory; the stalls are counted.
+ * <p>The committer inserts entries, and freezes the memtable when it is full. {@link IndexMaintenance} flushes and
+ * compacts in the background. If too many frozen memtables or level-0 SSTables accumulate, writes stall
+ * ({@link WriteStallController}), which bounds the memory. Stalls are counted in the statistics.
  *
- * <p>Threading: {@link #insert}, {@link #blockInserted} and {@link #freeze} on the committer only, which in the index
- * of keys is whoever holds the {@link #commitLock}. Reads from any thread, without locks: a reader uses the current
- * {@link IndexState}.
+ * <p>Threading: only the committer may call {@link #insert}, {@link #blockInserted} and {@link #freeze}. In a writable
+ * primary index, that is the thread that holds the {@link #commitLock}. Any thread may read without a lock, using the
+ * current {@link IndexState}.
  */
 public final class LsmIndex implements AutoCloseable {
     /**
-     * The most memtables that a read-only open fills with missing blocks. A writer with the same settings has fewer
-     * that are not flushed.
+     * The maximum number of memtables that a read-only database fills with blocks that the SSTables lack. A writer with
+     * the same settings has fewer unflushed memtables.
      */
     public static final int READ_ONLY_MEMTABLES_MAX = 8;
 
@@ -60,13 +62,16 @@ public final class LsmIndex implements AutoCloseable {
     private final LevelReader levels;
     private final SstableRefCounts sstables;
 
-    /** Null in an index of fields, whose memtables the {@link FieldIndexMemory} counts. */
+    /**
+     * This index's account in the shared memtable budget; null in a secondary index, whose memtables
+     * {@link FieldIndexMemory} counts.
+     */
     private final MemtableMemory.@Nullable Usage memory;
 
     private volatile IndexState state;
     private volatile @Nullable Throwable failure;
     private volatile boolean stopped;
-    private volatile @Nullable IOException damage;
+    private volatile @Nullable IOException corruption;
     private volatile @Nullable IndexBehindException unreadable;
 
     private final Object monitor = new Object();
@@ -74,37 +79,51 @@ public final class LsmIndex implements AutoCloseable {
     @GuardedBy("monitor")
     private Runnable wakeMaintenance = () -> {};
 
-    /** Whether compactions fail or have too little disk space. */
+    /** Whether compactions keep failing or lack disk space. Writes are then neither slowed nor stalled for level 0. */
     private volatile boolean compactionBlocked;
 
     private volatile double compactionBacklog;
 
-    private final WriteStallController room = new WriteStallController(monitor, this::hasRoom, this::wake);
+    private final WriteStallController writeStalls = new WriteStallController(monitor, this::hasCapacity, this::wake);
     private final ReentrantLock commitLock = new ReentrantLock();
 
     private final ErasureQueue erasures = new ErasureQueue();
     private final DeadRanges deadRanges = new DeadRanges();
 
-    /** Null in an index of fields, whose entries are not those of the ledger. */
+    /**
+     * The ledger ranges that contain each table's entries; null in a secondary index, whose entries are not those of
+     * the ledger.
+     */
     private final @Nullable TableSpansFile tableSpans;
 
     private volatile long newestDeclaration = -1;
 
-    /** Used by the committer only. */
-    private final ByteWriter value = new ByteWriter(1024);
+    /** A reusable buffer for encoding index values. Only the committer uses it. */
+    private final ByteWriter valueBuffer = new ByteWriter(1024);
 
-    /** The end of the last complete block in the active memtable; null before the first. Under the commit lock. */
+    /**
+     * The ledger point after the last block that was inserted completely; null before the first. Guarded by the commit
+     * lock.
+     */
     private @Nullable LedgerPoint insertedThrough;
 
-    /** The number of entries that the active memtable had at {@link #insertedThrough}. Under the commit lock. */
+    /**
+     * The entry count of the active memtable at {@link #insertedThrough}. A higher count means that a block is partly
+     * inserted. Guarded by the commit lock.
+     */
     private long completeEntries;
 
-    /** The size of the active memtable when it was last counted. It grows in slabs, so most blocks do not change it. */
+    /**
+     * The size of the active memtable in bytes when it was last reported to {@link #memory}; -1 after a freeze. A
+     * memtable grows in slabs, so most blocks leave its size unchanged.
+     */
     private long countedActive;
 
     /**
-     * @param memory the limit that the memtables share with other databases; null for an index of fields
-     * @param deleteFile deletes an SSTable that is no longer needed
+     * Creates an index with the SSTables of a version and an empty memtable.
+     *
+     * @param memory the memtable budget that is shared with other databases; null for a secondary index
+     * @param deleteFile deletes the SSTable with a given number once it is no longer needed
      */
     public LsmIndex(
             Options options,
@@ -129,7 +148,7 @@ public final class LsmIndex implements AutoCloseable {
     }
 
     /**
-     * Sets who does the background work.
+     * Sets the callback that wakes the background tasks.
      *
      * @param wake called when there is something to flush or compact
      */
@@ -143,37 +162,46 @@ public final class LsmIndex implements AutoCloseable {
         return state;
     }
 
-    /** The part of the memtables' memory that the indexes of fields take. */
+    /** Returns the memory budget of this database's secondary indexes. */
     FieldIndexMemory fieldMemory() {
         return Objects.requireNonNull(memory).fields();
     }
 
-    /** Sets what is called when the memtables of the indexes of fields may have become too large. It must not block. */
+    /**
+     * Sets the listener that is called when the memory share of each secondary index may have shrunk. It must not
+     * block.
+     */
     public void onFieldMemoryShrunk(Runnable listener) {
         Objects.requireNonNull(memory).onFieldMemoryShrunk(listener);
     }
 
-    /** The erasures to be carried out. */
+    /** Returns the queue of erasures that were applied, and whose values must still be overwritten. */
     public ErasureQueue erasures() {
         return erasures;
     }
 
-    /** The newest entry of {@code _indexes} that was inserted since the database was opened; -1 if there is none. */
+    /**
+     * Returns the sequence of the newest entry of {@code _indexes} that was inserted since the database was opened; -1
+     * if there is none.
+     */
     public long newestDeclaration() {
         return newestDeclaration;
     }
 
-    /** Where in the ledger the entries of each table are. */
+    /** Returns the record of which ledger ranges contain each table's entries. */
     TableSpansFile tableSpans() {
         return Objects.requireNonNull(tableSpans);
     }
 
-    /** Ranges in which every key is deleted or expired. */
+    /** Returns the cache of key ranges in which every key is deleted or expired. */
     public DeadRanges deadRanges() {
         return deadRanges;
     }
 
-    /** Held while appending to the ledger and the index. */
+    /**
+     * Returns the commit lock, which is held while a block is appended to the ledger and inserted here, and while it is
+     * published.
+     */
     public Lock commitLock() {
         return commitLock;
     }
@@ -190,7 +218,12 @@ public final class LsmIndex implements AutoCloseable {
         }
     }
 
-    /** Inserts an entry. Only reads that include its sequence see it. */
+    /**
+     * Inserts an entry into the active memtable. Only reads whose snapshot includes its sequence see it.
+     *
+     * @param expiresAt the expiry time in microseconds since the epoch, or 0 for none
+     * @param location the location of the value in the ledger, or null to store {@code entryValue} inline
+     */
     public void insert(
             TableName table,
             byte[] key,
@@ -200,10 +233,10 @@ public final class LsmIndex implements AutoCloseable {
             int kind,
             long expiresAt,
             byte[] entryValue,
-            @Nullable ValueLocation place) {
-        value.clear();
-        IndexValue.encode(value, kind, expiresAt, entryValue, place);
-        state.active().insert(table, key, keyOffset, keyLength, sequence, value.array(), 0, value.size());
+            @Nullable ValueLocation location) {
+        valueBuffer.clear();
+        IndexValue.encode(valueBuffer, kind, expiresAt, entryValue, location);
+        state.active().insert(table, key, keyOffset, keyLength, sequence, valueBuffer.array(), 0, valueBuffer.size());
         if (tableSpans != null) {
             tableSpans.growing().add(table, sequence);
         }
@@ -219,15 +252,18 @@ public final class LsmIndex implements AutoCloseable {
         }
     }
 
-    /** As {@link Memtable#prefetch}. */
+    /**
+     * Prefetches into the CPU cache what the next inserts will need. Call this before inserting each element of
+     * {@code entries}, with its position as {@code next}.
+     */
     public void prefetch(List<? extends KeyedEntry> entries, int next) {
         state.active().prefetch(entries, next);
     }
 
     /**
-     * Ends the entries of a block. Freezes the memtable if it is full.
+     * Records that all entries of a block have been inserted, and freezes the memtable if it is full.
      *
-     * @param head the end of the block in the ledger
+     * @param head the ledger point after the block
      */
     public void blockInserted(LedgerPoint head) {
         MemtableMemory.Usage usage = Objects.requireNonNull(memory);
@@ -249,7 +285,10 @@ public final class LsmIndex implements AutoCloseable {
         }
     }
 
-    /** Lets the {@link MemtableMemory} freeze the active memtable, in the thread of any database. */
+    /**
+     * Lets the shared {@link MemtableMemory} budget freeze this index's active memtable, from the thread of any
+     * database.
+     */
     private final class Writer implements MemtableMemory.Writer {
         @Override
         public long activeBytes() {
@@ -260,7 +299,7 @@ public final class LsmIndex implements AutoCloseable {
         public void tryFreeze() {
             if (commitLock.tryLock()) {
                 try {
-                    // After a failed insert, the memtable has a part of a block, and must never be flushed.
+                    // After a failed insert, the memtable holds part of a block, and must never be flushed.
                     if (insertedThrough != null && state.active().entryCount() == completeEntries) {
                         freeze(insertedThrough);
                     }
@@ -272,7 +311,9 @@ public final class LsmIndex implements AutoCloseable {
     }
 
     /**
-     * Moves the active memtable to those that wait to be flushed, and starts a new one. Does nothing if it is empty.
+     * Freezes the active memtable, queues it for flushing, and starts a new one. Does nothing if it is empty.
+     *
+     * @param head the ledger point after the last block that the memtable covers
      */
     public void freeze(LedgerPoint head) {
         synchronized (monitor) {
@@ -291,7 +332,7 @@ public final class LsmIndex implements AutoCloseable {
         }
     }
 
-    /** Ends all waits for room, because nothing will be flushed or compacted any more. */
+    /** Ends the current write stall and prevents further ones, because the database is being closed. */
     public void stopWaiting() {
         synchronized (monitor) {
             stopped = true;
@@ -299,14 +340,17 @@ public final class LsmIndex implements AutoCloseable {
         }
     }
 
-    /** Lets writers wait while too much waits to be flushed or compacted. */
+    /** Returns the controller that stalls writes while flushing or compaction is too far behind. */
     public WriteStallController writeStalls() {
-        return room;
+        return writeStalls;
     }
 
-    /** How close writers are to a stall, from 0 to 1. It begins to rise at half of each limit. Takes no lock. */
+    /**
+     * Returns how close writes are to a stall, from 0 to 1, for the write throttle. The pressure begins to rise at half
+     * of each limit. Takes no lock.
+     */
     public double pressure() {
-        if (failure != null || stopped || room.isFlushFailing()) {
+        if (failure != null || stopped || writeStalls.isFlushFailing()) {
             return 0;
         }
         IndexState now = state;
@@ -320,7 +364,7 @@ public final class LsmIndex implements AutoCloseable {
         return Math.max(0, Math.min(1, 2 * Math.max(memtables, files) - 1));
     }
 
-    private boolean hasRoom() {
+    private boolean hasCapacity() {
         IndexState now = state;
         return failure != null
                 || stopped
@@ -331,7 +375,10 @@ public final class LsmIndex implements AutoCloseable {
                                 || now.tables().version().level(0).size() < compactionOptions.level0Max()));
     }
 
-    /** Bytes of memory that must be flushed eventually. This is about the most disk space that flushing will take. */
+    /**
+     * Returns the total size of the active and frozen memtables. That is about the most disk space that flushing them
+     * will take.
+     */
     public long unflushedBytes() {
         IndexState now = state;
         long bytes = now.active().memoryBytes();
@@ -341,7 +388,7 @@ public final class LsmIndex implements AutoCloseable {
         return bytes;
     }
 
-    /** Sets whether compactions fail or have too little disk space. Nobody waits for them then. */
+    /** Sets whether compactions keep failing or lack disk space. While they do, writes do not stall for level 0. */
     void setCompactionBlocked(boolean blocked) {
         synchronized (monitor) {
             compactionBlocked = blocked;
@@ -349,7 +396,7 @@ public final class LsmIndex implements AutoCloseable {
         }
     }
 
-    /** Sets the {@link CompactionBacklog}. */
+    /** Sets how far compaction is behind, as {@link CompactionBacklog} measures it. At 1, writes nearly stop. */
     void setCompactionBacklog(double backlog) {
         compactionBacklog = backlog;
     }
@@ -359,20 +406,20 @@ public final class LsmIndex implements AutoCloseable {
     }
 
     /**
-     * Replaces the current version of the SSTables.
+     * Makes a new version of the SSTables current, and atomically drops the memtable that was flushed into it.
      *
-     * @param flushed the memtable that the new version contains, or null if none was flushed
+     * @param flushed the frozen memtable that the new version contains, or null if none was flushed
      */
     void install(IndexVersion version, IndexState.@Nullable FrozenMemtable flushed) {
-        LiveSstables over;
+        LiveSstables replaced;
         synchronized (monitor) {
             IndexState before = state;
-            over = before.tables();
+            replaced = before.tables();
             List<IndexState.FrozenMemtable> frozen = new ArrayList<>(before.frozen());
             if (flushed != null) {
                 assert flushed.equals(before.oldest()) : "a read would find an older entry before a newer one";
                 frozen.remove(flushed);
-                room.flushSucceeded();
+                writeStalls.flushSucceeded();
             }
             state = new IndexState(before.active(), List.copyOf(frozen), sstables.live(version), before.expiries());
             if (memory != null) {
@@ -380,25 +427,27 @@ public final class LsmIndex implements AutoCloseable {
             }
             monitor.notifyAll();
         }
-        over.retire();
+        replaced.retire();
     }
 
-    /** Which SSTables are in use. */
+    /** Returns the reference counts that keep SSTables from being deleted while they are in use. */
     public SstableRefCounts sstables() {
         return sstables;
     }
 
     /**
-     * Replaces the SSTables by those of a newer version whose new entries were never inserted here.
+     * Makes a version current whose new entries did not pass through this index's memtables: another process, or a bulk
+     * update of a secondary index, has written them.
      *
-     * @param newest the memtables with all entries that the version lacks, or null to keep the present ones
+     * @param newest a state whose memtables have all entries that the version lacks, or null to keep the current
+     *     memtables
      */
     public void adopt(IndexVersion version, @Nullable IndexState newest) {
-        LiveSstables over;
+        LiveSstables replaced;
         synchronized (monitor) {
             IndexState before = state;
             IndexState memtables = newest == null ? before : newest;
-            over = before.tables();
+            replaced = before.tables();
             state = new IndexState(
                     memtables.active(), memtables.frozen(), sstables.live(version), memtables.expiries());
             unreadable = null;
@@ -409,10 +458,12 @@ public final class LsmIndex implements AutoCloseable {
         if (newest != null) {
             deadRanges.forget();
         }
-        over.retire();
+        replaced.retire();
     }
 
-    /** Keeps the first failure of the background work. Nothing is written after it. */
+    /**
+     * Records a fatal failure of a background task, which makes the database read-only. Only the first cause is kept.
+     */
     void fail(Throwable cause) {
         synchronized (monitor) {
             if (failure == null) {
@@ -428,23 +479,28 @@ public final class LsmIndex implements AutoCloseable {
         return failure;
     }
 
-    /** Records that an SSTable is damaged or of another version. The index must then be rebuilt from the ledger. */
+    /**
+     * Records that an SSTable is corrupt or has an unsupported format. The index must then be rebuilt from the ledger.
+     */
     void noteDamage(IOException found) {
         synchronized (monitor) {
-            if (damage == null) {
-                damage = found;
+            if (corruption == null) {
+                corruption = found;
             }
             wakeMaintenance.run();
         }
     }
 
-    /** The first damage found, or null. */
+    /** Returns the first corruption that was found in an SSTable, or null if there was none. */
     @Nullable
     public IOException damage() {
-        return damage;
+        return corruption;
     }
 
-    /** Makes reads fail because the index is too far behind the ledger, and frees the memory of its memtables. */
+    /**
+     * Makes reads fail, because the SSTables are too far behind the ledger for a read-only database to hold the
+     * difference. Frees the memtables.
+     */
     public void setUnreadable(IndexBehindException reason) {
         synchronized (monitor) {
             unreadable = reason;
@@ -455,12 +511,14 @@ public final class LsmIndex implements AutoCloseable {
         }
     }
 
-    /** Whether reads can be answered. */
+    /**
+     * Returns whether the index can serve reads: false after {@link #setUnreadable}, until a newer version is adopted.
+     */
     public boolean isReadable() {
         return unreadable == null;
     }
 
-    /** Throws if the index cannot answer reads. */
+    /** Throws if the index cannot serve reads, because it is too far behind the ledger. */
     public void checkReadable() throws IndexBehindException {
         IndexBehindException reason = unreadable;
         if (reason != null) {
@@ -468,7 +526,10 @@ public final class LsmIndex implements AutoCloseable {
         }
     }
 
-    /** The newest entry of a key with a sequence of at most {@code maxSequence}, or null. */
+    /**
+     * Returns the newest entry of a key with a sequence of at most {@code maxSequence}, or null if there is none. The
+     * entry may be a tombstone or have expired.
+     */
     @Nullable
     public IndexHit get(TableName table, byte[] key, long maxSequence) throws IOException {
         for (; ; ) {
@@ -504,12 +565,15 @@ public final class LsmIndex implements AutoCloseable {
         try {
             return IndexValue.decode(hit);
         } catch (CorruptionException e) {
-            throw located(e, table, key, hit.sequence());
+            throw withFileName(e, table, key, hit.sequence());
         }
     }
 
-    /** A hit does not name its file. So this finds the invalid entry again with a cursor, which does. */
-    private CorruptionException located(CorruptionException invalid, TableName table, byte[] key, long sequence)
+    /**
+     * Returns an exception that names the file of a malformed entry, and records the corruption. A hit does not
+     * identify its file, so this finds the entry again with a cursor.
+     */
+    private CorruptionException withFileName(CorruptionException invalid, TableName table, byte[] key, long sequence)
             throws IOException {
         try (EntryCursor at = cursorAt(table, key)) {
             CorruptionException found = at.seek(key, sequence) ? SstableEntries.corrupt(at, invalid.reason()) : invalid;
@@ -527,21 +591,21 @@ public final class LsmIndex implements AutoCloseable {
     /**
      * Opens an SSTable for reading. The caller closes it.
      *
-     * @throws CorruptionException if the file is missing, damaged or of another version. The manifest names it, so each
-     *     of these is damage
+     * @throws CorruptionException if the file is missing, corrupt or of an unsupported format. The manifest lists the
+     *     file, so all three count as corruption
      */
     public SharedSstable acquire(SstableInfo file) throws IOException {
         return levels.acquire(file);
     }
 
-    /** Whether a table has entries. */
+    /** Returns whether a table has any entry, counting tombstones and entries that are not published yet. */
     public boolean hasEntries(TableName table) throws IOException {
         try (EntryCursor cursor = cursor(table)) {
             return cursor.first();
         }
     }
 
-    /** The tables that have entries, sorted. */
+    /** Returns the sorted names of the tables that have entries. */
     public Set<TableName> tables() throws IOException {
         for (; ; ) {
             IndexState now = state;
@@ -565,20 +629,26 @@ public final class LsmIndex implements AutoCloseable {
     }
 
     /**
-     * A cursor over all entries of a table, including all revisions. Its keys do not contain the table. The caller
-     * closes it.
+     * Opens a cursor over all revisions of all keys of a table, by ascending key and descending sequence. Its keys have
+     * no table prefix. The caller closes it.
      */
     public EntryCursor cursor(TableName table) throws IOException {
         return cursorSince(table, 0);
     }
 
-    /** As {@link #cursor(TableName)}, but leaves out the SSTables that have only entries before a sequence. */
+    /**
+     * Opens a cursor over a table that skips the SSTables whose sequences are all below {@code sequence}. It may still
+     * return older entries. The caller closes it.
+     */
     public EntryCursor cursorSince(TableName table, long sequence) throws IOException {
         return cursor(
                 table, (version, cursors, opened) -> levels.addCursors(version, table, sequence, cursors, opened));
     }
 
-    /** A cursor that has all revisions of one key, and may lack any other key. The caller seeks, and closes it. */
+    /**
+     * Opens a cursor that has all revisions of one key, and may lack any other key. The caller seeks to the key, and
+     * closes the cursor.
+     */
     public EntryCursor cursorAt(TableName table, byte[] key) throws IOException {
         return cursor(table, (version, cursors, opened) -> levels.addCursorsAt(version, table, key, cursors, opened));
     }
@@ -636,7 +706,10 @@ public final class LsmIndex implements AutoCloseable {
         return cache.pages();
     }
 
-    /** Closes the SSTables. Those in use are closed by their last reader. No file is deleted any more. */
+    /**
+     * Closes the SSTables, and releases the memtable budget. An SSTable that is in use is closed by its last reader. No
+     * file is deleted after this call.
+     */
     @Override
     public void close() {
         sstables.close();

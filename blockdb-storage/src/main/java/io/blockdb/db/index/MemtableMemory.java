@@ -7,19 +7,19 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A limit on the memtables of several databases together, like the write buffer manager of RocksDB.
+ * A memory budget for the memtables of several databases together, like the write buffer manager of RocksDB.
  *
- * <p>The fair share of a writable database is half of the limit, divided by their number. Once half of the limit is in
- * use, every active memtable above the fair share is frozen, and so flushed. That includes those of idle databases,
- * which would otherwise keep their memory for ever. Above the whole limit, a database with frozen memtables waits for
- * its own flushes. No database waits for another.
+ * <p>The fair share of a writable database is half of the budget, divided by the number of such databases. Once half of
+ * the budget is in use, every active memtable above the fair share is frozen, and so flushed. That includes those of
+ * idle databases, which would otherwise keep their memory for ever. Above the whole budget, a database with frozen
+ * memtables stalls until its own flushes finish. No database waits for another.
  *
  * <p>Read-only databases cannot flush. Their memtables are counted, so that the writable ones take less.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class MemtableMemory {
-    /** The limit of the databases in this JVM that have no {@code Resources}. */
+    /** The memtable budget of all databases in this JVM that were opened without a {@code Resources}. */
     public static final MemtableMemory PROCESS = new MemtableMemory(HeapBudget.PROCESS.memtables(), false);
 
     private final long bytesMax;
@@ -27,18 +27,24 @@ public final class MemtableMemory {
     private final List<Writer> writers = new CopyOnWriteArrayList<>();
     private final FieldIndexMemory.Totals fieldTotals;
 
-    /** Null if each database has its own, because unrelated databases must not wait for each other's buffers. */
+    /**
+     * The secondary-index budget that the databases of one {@code Resources} share. Null in {@link #PROCESS}, where
+     * each database has its own, because unrelated databases must not wait for each other's buffers.
+     */
     private final @Nullable FieldIndexMemory commonFields;
 
-    /** The active memtable of a writable database. */
+    /** The budget's handle on the active memtable of a writable database. */
     interface Writer {
         long activeBytes();
 
-        /** Freezes it without waiting. Does nothing while another thread commits, which then freezes it itself. */
+        /**
+         * Freezes the active memtable without blocking. Does nothing while another thread is committing, because that
+         * thread checks the budget itself.
+         */
         void tryFreeze();
     }
 
-    /** Creates the limit of one {@code Resources}, in bytes. */
+    /** Creates the budget of one {@code Resources}, with its size in bytes. */
     public MemtableMemory(long bytesMax) {
         this(bytesMax, true);
     }
@@ -50,10 +56,10 @@ public final class MemtableMemory {
     }
 
     /**
-     * Begins to count the memory of a database.
+     * Registers a database, and returns its account.
      *
-     * @param ownBytesMax what its options allow for all its memtables
-     * @param writer null if the database is read-only
+     * @param ownBytesMax the bytes that the database's options allow for all its memtables
+     * @param writer the handle on its active memtable; null if the database is read-only
      */
     Usage use(long ownBytesMax, @Nullable Writer writer) {
         if (writer != null) {
@@ -66,7 +72,7 @@ public final class MemtableMemory {
         return used.get() + fieldTotals.used();
     }
 
-    /** The memory that one database uses. */
+    /** One database's account in the budget. */
     final class Usage {
         private final @Nullable Writer writer;
         private final FieldIndexMemory fields;
@@ -78,17 +84,20 @@ public final class MemtableMemory {
             this.fields = fields;
         }
 
-        /** The part that its indexes of fields take. */
+        /** Returns the memory budget of the database's secondary indexes. */
         FieldIndexMemory fields() {
             return fields;
         }
 
-        /** Calls a listener whenever the share of each index of fields may have shrunk, until {@link #end}. */
+        /**
+         * Registers a listener that is called whenever the memory share of each secondary index may have shrunk, until
+         * {@link #end}.
+         */
         void onFieldMemoryShrunk(Runnable listener) {
             fieldTotals.listeners.put(this, listener);
         }
 
-        /** Sets how much the database uses now. */
+        /** Sets the bytes that the database's memtables now use. */
         synchronized void set(long now) {
             if (!ended) {
                 used.addAndGet(now - bytes);
@@ -96,7 +105,9 @@ public final class MemtableMemory {
             }
         }
 
-        /** Freezes the memtables above the fair share, in all databases, if half of the limit is in use. */
+        /**
+         * If half of the budget is in use, freezes the active memtables of all databases that exceed their fair share.
+         */
         void reclaim() {
             if (allBytes() >= bytesMax / 2) {
                 long fairShare = bytesMax / 2 / Math.max(1, writers.size());
@@ -108,17 +119,17 @@ public final class MemtableMemory {
             }
         }
 
-        /** Whether the databases together use more than the limit. */
+        /** Returns whether all databases together use more than the budget. */
         boolean isExceeded() {
             return allBytes() > bytesMax;
         }
 
-        /** The part of the limit that the databases use together. */
+        /** Returns the fraction of the budget that all databases together use. It can exceed 1. */
         double fill() {
             return (double) allBytes() / bytesMax;
         }
 
-        /** Ends the count. */
+        /** Unregisters the database, and returns its bytes to the budget. */
         synchronized void end() {
             set(0);
             ended = true;

@@ -13,14 +13,14 @@ import io.blockdb.sstable.SstableWriter;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** Writes a full memtable as an SSTable of level 0, table by table and key by key. */
+/** Writes a frozen memtable as one level-0 SSTable, ordered by table and key. */
 final class MemtableWriter {
     private MemtableWriter() {}
 
     /**
-     * Writes and syncs the SSTable with a number in a data directory.
+     * Writes and syncs the SSTable with the file number {@code number}, in the data directory {@code root}.
      *
-     * @param expiries receives the entries that expire
+     * @param expiries receives the entries that have an expiry time
      */
     static SstableSummary write(Memtable memtable, FileSystem fileSystem, Path root, long number, ExpiryIndex expiries)
             throws IOException {

@@ -14,14 +14,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deletes the files that a {@link FieldIndex} does not use any more, and lets an erasure wait for that.
+ * Deletes the SSTables that a secondary index ({@link FieldIndex}) no longer uses, and lets an erasure wait until they
+ * are gone.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 final class ObsoleteSstables {
     private static final Logger LOG = LoggerFactory.getLogger(ObsoleteSstables.class);
 
-    /** How often, and how long each time, an erasure waits for searches that still read a file. */
+    /**
+     * The maximum number of waits, each of up to {@link #READERS_WAIT_MILLIS}, that an erasure spends on searches that
+     * still read an obsolete file.
+     */
     private static final int READERS_WAITS = 100;
 
     private static final long READERS_WAIT_MILLIS = 100;
@@ -30,11 +34,11 @@ final class ObsoleteSstables {
     private final FieldIndexFiles disk;
     private final boolean readOnly;
 
-    /** The files that wait for their last reader, by number. */
+    /** The obsolete SSTables that wait for their last reader, by file number. */
     @GuardedBy("this")
     private final Map<Long, SstableInfo> retired = new HashMap<>();
 
-    /** Whether the directory may have a file that nobody uses: its deletion was refused, or its writing has failed. */
+    /** Whether the directory may contain an orphaned file, left by a failed deletion or a failed write. */
     @GuardedBy("this")
     private boolean mayHaveOrphans;
 
@@ -44,18 +48,21 @@ final class ObsoleteSstables {
         this.readOnly = readOnly;
     }
 
-    /** Notes the files that a new version lacks. Each is deleted after its last reader. */
+    /**
+     * Records as obsolete the SSTables that {@code old} has and {@code next} lacks. Each is deleted after its last
+     * reader.
+     */
     synchronized void retire(IndexVersion old, IndexVersion next) {
         old.files().forEach(file -> retired.put(file.fileNumber(), file));
         next.files().forEach(file -> retired.remove(file.fileNumber()));
     }
 
-    /** Makes the next erasure look for files that nobody uses. */
+    /** Makes the next erasure scan the directory for orphaned files. */
     synchronized void expectOrphans() {
         mayHaveOrphans = true;
     }
 
-    /** Deletes a file. If that fails, the next erasure or open does it. */
+    /** Deletes an SSTable, unless the index is read-only. If that fails, the next erasure or open deletes it. */
     void delete(long number) {
         if (!readOnly) {
             try {
@@ -72,9 +79,10 @@ final class ObsoleteSstables {
     }
 
     /**
-     * Returns once no unused file can have a value, and throws otherwise. Nobody may write a file meanwhile.
+     * Waits until the obsolete SSTables that may contain erased data are deleted, and deletes any orphaned files.
+     * Throws if that takes too long. No file of the index may be written meanwhile.
      *
-     * @param used the files that the index still needs
+     * @param used the SSTables that the index still needs
      */
     synchronized void awaitDeleted(Predicate<SstableInfo> mayHaveValue, Stream<SstableInfo> used) throws IOException {
         boolean interrupted = false;

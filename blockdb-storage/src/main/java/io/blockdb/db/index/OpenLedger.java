@@ -9,43 +9,57 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The ledger and index of an open database, for signing, verifying and copying: to read and to sync.
+ * The view of an open database that signing, verification and copying need: it can read the ledger and the index, and
+ * sync the ledger.
  *
- * <p>Threading: any thread, while others write.
+ * <p>Threading: thread-safe, also while other threads write.
  */
 public interface OpenLedger {
     Ledger ledger();
 
     LsmIndex index();
 
-    /** Number of entries that readers see. */
+    /** Returns the number of published entries, which is the first sequence that readers do not see. */
     long entries();
 
-    /** As {@code BlockDb.refresh}. */
+    /**
+     * Catches a read-only database up with what another process has written, and returns whether there are new entries.
+     * Does nothing in a writable database.
+     */
     boolean refresh() throws IOException;
 
-    /** Whether a visible entry has erased the value of a sequence. */
+    /** Returns whether a published erasure has erased the value of the entry with this sequence. */
     boolean isErased(long sequence) throws IOException;
 
-    /** As {@code Engine.erasedValues}. */
+    /** Returns a test for whether an applied erasure has erased an entry's value. */
     ErasedValues erasedValues();
 
-    /** As {@code Engine.blocksFrom}. */
+    /**
+     * Opens a cursor over the blocks from a height up to the current head. Erased values are left out, even if their
+     * bytes are still on disk.
+     */
     LedgerCursor blocksFrom(long height) throws IOException;
 
-    /** Damage that ends the readable part of the ledger, or null. */
+    /** Returns the corruption at which the readable part of the ledger ends, or null if there is none. */
     @Nullable
     CorruptionException damage();
 
-    /** Throws if the ledger is damaged, because the answer may be in the unreadable part. */
+    /**
+     * Throws if the ledger is corrupt after its readable part, because a result could depend on the unreadable blocks.
+     */
     void requireWhole() throws CorruptionException;
 
-    /** As {@code Engine.sync}. */
+    /**
+     * Makes all blocks that were applied before this call durable. If the fsync fails, the database becomes read-only.
+     */
     void sync() throws IOException;
 
     /** Throws if the database accepts no writes. */
     void checkWritable() throws ReadOnlyException;
 
-    /** As {@code Engine.hasFailed}. */
+    /**
+     * Returns whether writing or syncing the ledger has failed. The state on disk is then unknown until the database is
+     * reopened.
+     */
     boolean hasFailed();
 }

@@ -6,20 +6,21 @@ import java.io.IOException;
 import java.util.function.Consumer;
 
 /**
- * A cursor that releases its sources when it is closed, and reports damage.
+ * Wraps a cursor whose SSTables are pinned. It releases them when it is closed, and reports any corruption that a move
+ * finds to the index.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class PinnedCursor implements EntryCursor {
     private final EntryCursor cursor;
     private final Runnable release;
-    private final Consumer<IOException> onDamage;
+    private final Consumer<IOException> onCorruption;
     private boolean closed;
 
-    PinnedCursor(EntryCursor cursor, Runnable release, Consumer<IOException> onDamage) {
+    PinnedCursor(EntryCursor cursor, Runnable release, Consumer<IOException> onCorruption) {
         this.cursor = cursor;
         this.release = release;
-        this.onDamage = onDamage;
+        this.onCorruption = onCorruption;
     }
 
     private interface Move {
@@ -30,7 +31,7 @@ final class PinnedCursor implements EntryCursor {
         try {
             return move.run();
         } catch (CorruptionException e) {
-            onDamage.accept(e);
+            onCorruption.accept(e);
             throw e;
         }
     }
@@ -62,11 +63,11 @@ final class PinnedCursor implements EntryCursor {
 
     @Override
     public boolean next() throws IOException {
-        // Without move, whose lambda would be an allocation for each entry of a scan.
+        // Does not use move, whose lambda would cost an allocation for each entry of a scan.
         try {
             return cursor.next();
         } catch (CorruptionException e) {
-            onDamage.accept(e);
+            onCorruption.accept(e);
             throw e;
         }
     }

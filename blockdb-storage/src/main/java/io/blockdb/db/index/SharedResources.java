@@ -4,9 +4,11 @@ import io.blockdb.sstable.PageCache;
 import java.util.concurrent.ScheduledExecutorService;
 
 /**
- * What the databases of one {@code Resources} share.
+ * The page cache, memtable budget and thread pools that the databases of one {@code Resources} share.
  *
- * @param compactionThreads a separate pool, because a compaction waits for one of {@code threads} to commit it
+ * @param threads the pool for flushes and other index maintenance
+ * @param compactionThreads the pool for compactions. It is separate, because a compaction waits for one of
+ *     {@code threads} to commit its result
  */
 public record SharedResources(
         PageCache pages,

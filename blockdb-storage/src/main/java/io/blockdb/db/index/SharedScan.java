@@ -10,35 +10,45 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets many scans of tables read the ledger together, wherever each of them is.
+ * Schedules the ledger scans of many tables so that they share their reads, although each scan is at a different
+ * position.
  *
- * <p>The scan that is furthest behind leads a group. Another scan joins that group if the leader is closer to it than
- * the goal is. Each round reads one window of blocks for each group, and the members that begin in it take their
- * entries from the cache. The other members wait until the window reaches them. So no scan needs more than twice its
- * own time. And each group has less than half as far to go as the one behind it, so all together read at most twice
- * what the slowest needs.
+ * <p>The scan that is furthest behind leads a group. Another scan joins the group if it is closer to the leader than to
+ * the goal. Each round reads one window of blocks per group, and the members whose position is in the window take their
+ * entries from the cache. The other members wait until the window reaches them. So no scan takes more than twice as
+ * long as it would alone. Each group has less than half as far to go as the one behind it, so all groups together read
+ * at most twice what the slowest scan needs.
  *
- * <p>Threading: one thread at a time, except for {@link #hasFailed}.
+ * <p>Threading: not thread-safe, except for {@link #hasFailed}.
  *
- * @param <T> identifies a scan from round to round
+ * @param <T> the type that identifies a scan from round to round
  */
 public final class SharedScan<T> {
-    /** In a group of up to this many, each scan reads by itself. Long steps build indexes and runs much faster. */
+    /**
+     * The largest group whose scans read independently instead of window by window. Long steps build secondary indexes
+     * and the sorted runs of proved tables much faster.
+     */
     private static final int UNSHARED_MAX = 3;
 
     private final TableScanner scanner;
 
-    /** The scans whose last step has failed. Nobody waits for them. */
+    /** The scans whose step failed in the last round. No other scan joins a group that one of them would lead. */
     private volatile Set<T> failed = Set.of();
 
-    /** @param next as {@link TableScanner#next}, for the table and position of the scan */
+    /**
+     * The position of one scan.
+     *
+     * @param next the first sequence at which the scan's table may have another entry, from {@link TableScanner#next}
+     */
     public record Scan<T>(T owner, long next) {}
 
-    /** Moves a scan forward. */
+    /** Advances one scan. */
     @FunctionalInterface
     public interface Step<T> {
         /**
-         * @param until the step may end earlier
+         * Advances the scan of {@code owner} towards a ledger point.
+         *
+         * @param until the point at which to stop; the step may stop earlier
          * @return whether the scan has more to do, before or after that point
          */
         boolean run(T owner, LedgerPoint until) throws IOException;
@@ -48,10 +58,13 @@ public final class SharedScan<T> {
      * The result of a round.
      *
      * @param more whether a scan that has not failed has more to do
-     * @param failure the last failure of a step, or null. The round has gone on after it
+     * @param failure the last failure of a step, or null. A failure does not end the round
      */
     public record Round(boolean more, @Nullable IOException failure) {
-        /** Returns {@link #more}. A failure is thrown only when the others are done, so they never wait for a pause. */
+        /**
+         * Returns {@link #more}, but throws the failure once no other scan has work left. So healthy scans never wait
+         * for the retry delay of a failed one.
+         */
         public boolean moreOrThrow() throws IOException {
             if (failure != null && !more) {
                 throw failure;
@@ -65,9 +78,9 @@ public final class SharedScan<T> {
     }
 
     /**
-     * Takes one step with each scan that does not wait.
+     * Runs one step of each scan, except those that wait for their group's window.
      *
-     * @param entries the goal of all scans: the end of the block that completes this number of entries
+     * @param entries the goal of all scans, as an entry count. It is rounded up to the end of a block
      */
     public Round round(List<Scan<T>> scans, long entries, Step<T> step) throws IOException {
         if (scans.isEmpty()) {
@@ -96,7 +109,7 @@ public final class SharedScan<T> {
         return new Round(more, failure);
     }
 
-    /** Whether the last step of a scan has failed. */
+    /** Returns whether the step of a scan failed in the last round. */
     public boolean hasFailed(T owner) {
         return failed.contains(owner);
     }
@@ -116,7 +129,7 @@ public final class SharedScan<T> {
         try {
             return scanner.readWindow(from, goal);
         } catch (IOException e) {
-            return goal; // Each scan reads by itself. Those that need the block report the failure.
+            return goal; // Let each scan read independently. Those that need the unreadable block report the failure.
         }
     }
 }

@@ -8,26 +8,27 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A bounded, ascending list of spans of sequences. It contains every sequence that was added, and may contain others:
- * when the list is full, two neighbours become one span. Those are the two whose gap is smallest for its age, so the
- * newest part of the list stays exact.
+ * An approximate set of sequences, stored as at most {@value #SPANS_MAX} ascending spans. It contains every sequence
+ * that was added, and may contain others: when the list is full, two neighbouring spans are merged. They are the two
+ * whose gap is smallest relative to its age, so the newest part of the set stays exact.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class SpanList {
     static final int SPANS_MAX = 32;
 
-    /** The first sequence and the end of each span. Spans neither overlap nor touch. */
+    /** Two elements per span: its first sequence and its exclusive end. Spans neither overlap nor touch. */
     private long[] bounds = new long[4];
 
     private int size;
 
-    /** Adds the sequences from {@code first} to before {@code end}. */
+    /** Adds the sequences in {@code [first, end)}. */
     void add(long first, long end) {
         if (first >= end) {
             return;
         }
-        // The spans from 'from' to before 'to' touch the new one, and it replaces them. Most are added at the end.
+        // Find the spans [from, to) that overlap or touch the new one, which replaces them. Search backwards, because
+        // most spans are added at the end.
         int to = size;
         while (to > 0 && firstOf(to - 1) > end) {
             to--;
@@ -76,7 +77,10 @@ final class SpanList {
         size = newSize;
     }
 
-    /** The first span with a sequence of at least {@code from}, without the sequences before that; or null. */
+    /**
+     * Returns the first span that has a sequence at or above {@code from}, clipped to begin no earlier than that; null
+     * if there is none.
+     */
     @Nullable
     Span next(long from) {
         int found = firstEndingAfter(from);
@@ -88,7 +92,10 @@ final class SpanList {
         return found < size && firstOf(found) <= sequence;
     }
 
-    /** It searches from the end, because most questions are about the newest entries. */
+    /**
+     * Returns the position of the first span that ends after a sequence, or the number of spans. Searches backwards,
+     * because most queries are about the newest entries.
+     */
     private int firstEndingAfter(long sequence) {
         int found = size;
         while (found > 0 && endOf(found - 1) > sequence) {
@@ -105,7 +112,7 @@ final class SpanList {
         return bounds[2 * span + 1];
     }
 
-    /** Writes the number of spans, and for each its distance from the one before and its length. */
+    /** Writes varints: the number of spans, and for each span its distance from the previous one and its length. */
     void encode(ByteWriter out) {
         out.varint(size);
         for (int i = 0; i < 2 * size; i++) {

@@ -23,14 +23,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Counts the versions of an {@link LsmIndex} that use each SSTable, and deletes a file after the last of them. Beside a
- * writer in another process it also keeps the files open.
+ * Counts the versions of an {@link LsmIndex} that use each SSTable, and deletes a file when its count reaches zero. In
+ * a read-only database it also keeps the files open, because a writer in another process may delete them.
  *
  * <p>The last user of a version may be any reader, or the committer while it looks up a key. Deleting the inputs of a
- * compaction can take hundreds of milliseconds. So they leave that to the background, if the index has one
+ * compaction can take hundreds of milliseconds. So that is left to a background task, if the index has one
  * ({@link #deleteInBackground}).
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class SstableRefCounts {
     private static final Logger LOG = LoggerFactory.getLogger(SstableRefCounts.class);
@@ -41,20 +41,23 @@ public final class SstableRefCounts {
     @GuardedBy("this")
     private final Map<Long, Integer> fileUsers = new HashMap<>();
 
-    /** The SSTables that stay open because another process may delete them: those of every version in use. */
+    /** The SSTables that {@link #pin} keeps open because another process may delete them, by file number. */
     @GuardedBy("this")
-    private final Map<Long, PinnedSstable> held = new HashMap<>();
+    private final Map<Long, PinnedSstable> pinned = new HashMap<>();
 
-    /** An SSTable that stays open; its level does not matter. */
+    /**
+     * An SSTable that is kept open. Its level is normalised to 0, so that a move to another level does not affect
+     * comparisons.
+     */
     private record PinnedSstable(SstableInfo file, SharedSstable open) {}
 
     @GuardedBy("this")
     private boolean closed;
 
-    /** The files that wait for {@link #deleteUnused}. */
+    /** The numbers of the unreferenced SSTables that wait for {@link #deleteUnused}. */
     private final Queue<Long> deletions = new ConcurrentLinkedQueue<>();
 
-    /** Null if the last user of a file deletes it. */
+    /** Wakes the background task that deletes unreferenced SSTables; null if the last user of a file deletes it. */
     private volatile @Nullable Runnable wakeDeleter;
 
     SstableRefCounts(SstableCache cache, LongConsumer deleteFile) {
@@ -63,7 +66,7 @@ public final class SstableRefCounts {
     }
 
     /**
-     * From now on, only {@link #deleteUnused} deletes the files that no version has.
+     * Defers all later deletions of unreferenced SSTables to {@link #deleteUnused}.
      *
      * @param wake called when there are such files
      */
@@ -71,12 +74,12 @@ public final class SstableRefCounts {
         wakeDeleter = wake;
     }
 
-    /** Whether files wait for {@link #deleteUnused}. */
+    /** Returns whether unreferenced SSTables wait for {@link #deleteUnused}. */
     public boolean hasUnused() {
         return !deletions.isEmpty();
     }
 
-    /** Closes and deletes the files that no version has any more. One thread at a time may call this. */
+    /** Closes and deletes the SSTables that no version references any more. Only one thread at a time may call this. */
     void deleteUnused() {
         while (hasUnused()) {
             try {
@@ -87,7 +90,10 @@ public final class SstableRefCounts {
         }
     }
 
-    /** Counts a version as a user of its files until it is retired and has no readers. */
+    /**
+     * Adds a reference to each SSTable of a version. The references last until the returned object is retired and has
+     * no readers.
+     */
     synchronized LiveSstables live(IndexVersion version) {
         for (long file : files(version)) {
             fileUsers.merge(file, 1, Integer::sum);
@@ -97,22 +103,23 @@ public final class SstableRefCounts {
 
     /**
      * Opens the SSTables of a version and keeps them open while it is in use, because another process may delete them.
-     * Damage is left to the reads that meet it. If the version is not put in place, {@link #unpinUnused} closes them.
+     * A corrupt file is skipped, and fails the reads that reach it. If the version is never made current,
+     * {@link #unpinUnused} closes the files.
      *
-     * @return false if one of them is gone
+     * @return false if one of the files has already been deleted
      */
     public boolean pin(IndexVersion version) throws IOException {
         for (SstableInfo file : version.files()) {
             long number = file.fileNumber();
             synchronized (this) {
-                if (held.containsKey(number)) {
+                if (pinned.containsKey(number)) {
                     continue;
                 }
             }
             try {
                 SharedSstable opened = cache.acquire(number);
                 synchronized (this) {
-                    held.put(number, new PinnedSstable(file.movedTo(0), opened));
+                    pinned.put(number, new PinnedSstable(file.movedTo(0), opened));
                 }
             } catch (NoSuchFileException e) {
                 return false;
@@ -124,13 +131,13 @@ public final class SstableRefCounts {
     }
 
     /**
-     * Whether a version belongs to an index that was rebuilt. Its files may have the numbers of others that are still
-     * open here.
+     * Returns whether a version belongs to a rebuilt index, which reuses the number of a pinned SSTable for a different
+     * file.
      */
     public boolean isAnother(IndexVersion version) {
         synchronized (this) {
             for (SstableInfo file : version.files()) {
-                PinnedSstable known = held.get(file.fileNumber());
+                PinnedSstable known = pinned.get(file.fileNumber());
                 if (known != null && !known.file.equals(file.movedTo(0))) {
                     return true;
                 }
@@ -139,14 +146,14 @@ public final class SstableRefCounts {
         }
     }
 
-    /** Closes the SSTables that {@link #pin} has opened and that no version in use has. */
+    /** Closes the SSTables that {@link #pin} has opened and that no version in use references. */
     public void unpinUnused() {
         List<SharedSstable> free = new ArrayList<>();
         synchronized (this) {
-            Set<Long> unused = new HashSet<>(held.keySet());
+            Set<Long> unused = new HashSet<>(pinned.keySet());
             unused.removeAll(fileUsers.keySet());
             for (long file : unused) {
-                PinnedSstable kept = held.remove(file);
+                PinnedSstable kept = pinned.remove(file);
                 if (kept != null) {
                     free.add(kept.open);
                 }
@@ -164,15 +171,15 @@ public final class SstableRefCounts {
                 if (fileUsers.merge(file, -1, Integer::sum) == 0) {
                     fileUsers.remove(file);
                     unused.add(file);
-                    PinnedSstable kept = held.remove(file);
+                    PinnedSstable kept = pinned.remove(file);
                     if (kept != null) {
                         free.add(kept.open);
                     }
                 }
             }
             if (closed) {
-                // A cursor outlived its database. Another database may use the directory by now, with the same file
-                // names.
+                // A cursor has outlived its database. Delete nothing, because another database may now use the same
+                // directory and file names.
                 unused.clear();
             }
         }
@@ -189,7 +196,7 @@ public final class SstableRefCounts {
         cache.drop(file, () -> deleteFile.accept(file));
     }
 
-    /** Deletes an SSTable that no reader has seen. */
+    /** Deletes an SSTable at once. It must never have been visible to readers. */
     void deleteFile(long number) {
         deleteFile.accept(number);
     }
@@ -202,13 +209,13 @@ public final class SstableRefCounts {
         return files;
     }
 
-    /** Closes the files that were kept open. No file is deleted any more. */
+    /** Closes the pinned SSTables. Files that become unreferenced after this call are not deleted. */
     void close() {
         List<SharedSstable> free;
         synchronized (this) {
             closed = true;
-            free = held.values().stream().map(PinnedSstable::open).toList();
-            held.clear();
+            free = pinned.values().stream().map(PinnedSstable::open).toList();
+            pinned.clear();
         }
         free.forEach(SharedSstable::close);
     }

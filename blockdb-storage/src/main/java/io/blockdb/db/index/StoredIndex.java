@@ -17,20 +17,21 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The index on disk, as its manifest describes it. Does not read SSTables.
+ * The result of reading the primary index's manifest and checking it against the files on disk. The content of the
+ * SSTables is not read.
  *
- * @param version the usable SSTables; none if there is a problem
- * @param reached the point up to which the index contains, or contained, this ledger. The ledger was synced up to
- *     there. Null if unknown
- * @param problem why the index must be rebuilt from the ledger, or null
+ * @param version the usable SSTables; the empty version if there is a problem
+ * @param reached the ledger point that the manifest covers, even if its SSTables are unusable. It proves that the
+ *     ledger was synced up to there. Null if unknown
+ * @param problem the reason why the index must be rebuilt from the ledger, or null
  */
 public record StoredIndex(
         IndexVersion version,
         @Nullable LedgerPoint reached,
         @Nullable String problem) {
     /**
-     * As {@link #read}, while another process may write. A compaction may delete a file between the two looks at it.
-     * Then there is a newer manifest, so a problem counts only if it stays.
+     * Reads the stored index while another process may be writing. A compaction can delete an SSTable between the read
+     * of the manifest and the check of that file. So a problem counts only if the next read shows it again.
      */
     public static StoredIndex readBesideWriter(FileSystem fileSystem, DataDirectory directory) throws IOException {
         StoredIndex found = read(fileSystem, directory);
@@ -61,19 +62,19 @@ public record StoredIndex(
     }
 
     private static @Nullable String problem(FileSystem fileSystem, Path root, IndexVersion version) throws IOException {
-        long held = 0;
+        long entryCount = 0;
         for (SstableInfo file : version.files()) {
             if (size(fileSystem, SstableFormat.path(root, file.fileNumber())) != file.fileSize()) {
                 return "SSTable " + file.fileNumber() + " is missing or has another length";
             }
-            held += file.entries();
+            entryCount += file.entries();
         }
         LedgerPoint reached = version.reached();
         long expected = reached == null ? 0 : reached.entries();
-        return held == expected ? null : "its SSTables hold " + held + " entries, expected " + expected;
+        return entryCount == expected ? null : "its SSTables hold " + entryCount + " entries, expected " + expected;
     }
 
-    /** Length of a file, or -1 if it is missing. */
+    /** Returns the length of a file in bytes, or -1 if it is missing. */
     static long size(FileSystem fileSystem, Path path) throws IOException {
         try {
             return fileSystem.exists(path) ? fileSystem.size(path) : -1;

@@ -11,9 +11,9 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An entry that a {@link TableScanner} has found.
+ * A ledger entry that a {@link TableScanner} has found. It refers to its block in memory.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class TableEntry {
     private final LedgerChunk.Block block;
@@ -28,7 +28,7 @@ public final class TableEntry {
         return header().firstSequence() + index;
     }
 
-    /** The header of its block. */
+    /** Returns the header of the entry's block. */
     public BlockHeader header() {
         return block.content.header();
     }
@@ -37,21 +37,27 @@ public final class TableEntry {
         return block.content.leaf(index);
     }
 
-    /** As {@link #leaf}, after the entries of its block were compared with their root in the header. */
+    /**
+     * Returns the entry's leaf, after verifying all entries of its block against the Merkle root in the block's header.
+     */
     public EntryLeaf checkedLeaf() throws CorruptionException {
         block.checkedLeafHashes();
         return leaf();
     }
 
-    /** The hash of {@link #checkedLeaf}. */
+    /**
+     * Returns the entry's leaf hash, after verifying all entries of its block against the Merkle root in the block's
+     * header.
+     */
     public byte[] checkedHash() throws CorruptionException {
         return Arrays.copyOfRange(block.checkedLeafHashes(), index * Hash.LENGTH, (index + 1) * Hash.LENGTH);
     }
 
     /**
-     * The value, or null if it is erased by now. The block may have been read before the erasure, or during it.
+     * Returns the entry's value, or null if it has been erased. The block may have been read before or during the
+     * erasure.
      *
-     * @throws CorruptionException if the value is damaged, or gone without an erasure
+     * @throws CorruptionException if the value is corrupt, or is missing although no erasure covers it
      */
     public byte @Nullable [] value(ErasedValues erased) throws IOException {
         boolean erasable = block.content.saltLength(index) > 0;

@@ -12,20 +12,20 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the entries of a table in the order of the ledger. Indexes of fields, proved tables and retention all read
- * through it, so that their work grows with their own tables:
- *
+ * Reads the entries of one table in ledger order. Secondary indexes, proved tables and retention all read through it,
+ * so that their cost depends only on their own tables:
  * <ul>
- *   <li>It skips the parts of the ledger in which a table has no entry ({@link TableSpans}).
- *   <li>It caches the blocks that it has read last, grouped by table ({@link ChunkCache}). {@link SharedScan} orders
- *       the work of many tables so that they find their blocks there.
+ *   <li>It skips the ledger ranges in which a table has no entry ({@link TableSpans}).
+ *   <li>It caches recently read blocks, grouped by table ({@link ChunkCache}). {@link SharedScan} schedules the scans
+ *       of many tables so that they hit that cache.
  * </ul>
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class TableScanner {
     /**
-     * In the unknown part of the ledger, the index of keys tells where a table with up to this many entries has them.
+     * The maximum number of entries of a table whose positions are looked up in the primary index, where the spans are
+     * unknown. For a larger table, the unknown ranges are scanned in full.
      */
     private static final int SEARCHED_ENTRIES_MAX = 10_000;
 
@@ -35,17 +35,17 @@ public final class TableScanner {
     private final ChunkCache chunks;
 
     /**
-     * The last point that {@link #pointAt} took from the ledger. All tables of a round ask for it, and each would read
-     * its block.
+     * The last point that {@link #pointAt} read from the ledger. All tables of a round request the same point, and each
+     * would otherwise read its block.
      */
     private volatile LedgerPoint lastPoint = Ledger.GENESIS;
 
     /**
-     * The next entries of a table.
+     * The result of one {@link TableScanner#read}: the next entries of a table.
      *
-     * @param entries may be empty before the scan has reached its goal
-     * @param end the table has no other entries before this point
-     * @param bytes about how much of the ledger was looked at
+     * @param entries the entries, in ledger order; may be empty even if the scan has not reached its goal
+     * @param end the ledger point up to which the table has now been read
+     * @param bytes the approximate amount of ledger data that was examined
      */
     public record Part(List<TableEntry> entries, LedgerPoint end, long bytes) {}
 
@@ -58,9 +58,10 @@ public final class TableScanner {
     }
 
     /**
-     * Reads a part of the entries of a table that lie between a sequence and a point.
+     * Reads the next entries of a table, from the sequence {@code from} towards {@code goal}, covering at most one
+     * chunk of the ledger.
      *
-     * @param goal not behind what the index of keys has got
+     * @param goal the exclusive end of the scan, which must not lie beyond what the primary index contains
      */
     public Part read(TableName table, long from, LedgerPoint goal) throws IOException {
         Span span = nextSpan(table, from);
@@ -75,19 +76,25 @@ public final class TableScanner {
                 chunk.bytes());
     }
 
-    /** The table has no entry from {@code from} to before the result. It reads no block. */
+    /**
+     * Returns the first sequence at or after {@code from} at which a table may have an entry. Reads no block, but may
+     * search the primary index.
+     */
     public long next(TableName table, long from) throws IOException {
         return nextSpan(table, from).first();
     }
 
-    /** As {@link #next}, but it never searches the index of keys, and so may return less. */
+    /**
+     * Returns a lower bound for the sequence of a table's next entry at or after {@code from}. Unlike {@link #next}, it
+     * never searches the primary index, so the bound may be lower.
+     */
     public long nextKnown(TableName table, long from) throws IOException {
         return index.tableSpans().spans(ledger).next(table, from).first();
     }
 
     /**
-     * How many entries of all tables a scan of one table passes, from a sequence to before {@code end}. It reads no
-     * block.
+     * Returns the number of entries, of any table, that a scan of one table has to pass in {@code [from, end)}. Reads
+     * no block.
      */
     public long distance(TableName table, long from, long end) throws IOException {
         long entries = 0;
@@ -101,14 +108,17 @@ public final class TableScanner {
 
     private Span nextSpan(TableName table, long from) throws IOException {
         TableSpans spans = index.tableSpans().spans(ledger);
-        // A reader's index may lack entries of another process.
+        // A read-only database does not search its index, which may lack entries that another process has written.
         if (!readOnly && spans.isUnknown(table, from)) {
             spans.searched(table, search(table));
         }
         return spans.next(table, from);
     }
 
-    /** Where the entries of a table are; null if it has many. */
+    /**
+     * Returns the spans of a table's entries according to the primary index, or null if it has more than
+     * {@link #SEARCHED_ENTRIES_MAX}.
+     */
     private @Nullable SpanList search(TableName table) throws IOException {
         long[] sequences = new long[SEARCHED_ENTRIES_MAX];
         int count = 0;
@@ -128,7 +138,10 @@ public final class TableScanner {
         return found;
     }
 
-    /** Reads as many blocks from a sequence on as the cache keeps together, and returns their end, or the goal. */
+    /**
+     * Loads one window of blocks into the cache, beginning at the sequence {@code from}. Returns the end of the window,
+     * or {@code goal} if that comes first.
+     */
     LedgerPoint readWindow(long from, LedgerPoint goal) throws IOException {
         long bytes = 0;
         for (long at = from; at < goal.entries(); ) {
@@ -142,7 +155,7 @@ public final class TableScanner {
         return goal;
     }
 
-    /** As {@link Ledger#pointAt}, from the cache if possible. */
+    /** Returns the ledger point before the block at a height, from the cache if possible. */
     public LedgerPoint pointAt(long height) throws IOException {
         LedgerBlock before = chunks.blockAt(height - 1);
         if (before != null) {
@@ -156,7 +169,9 @@ public final class TableScanner {
         return point;
     }
 
-    /** The first point with at least this number of entries. The ledger must have that many. */
+    /**
+     * Returns the first block boundary that has at least this many entries before it. The ledger must have that many.
+     */
     public LedgerPoint pointWith(long entries) throws IOException {
         LedgerPoint head = ledger.head();
         if (head != null && head.entries() == entries) {

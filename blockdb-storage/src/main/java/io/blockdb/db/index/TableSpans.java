@@ -15,21 +15,22 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Knows roughly where in the ledger the entries of each table are. A table has no entry outside its spans, so a scan
- * skips the rest of the ledger.
+ * Records for each table the approximate ranges of sequences ("spans") that contain its entries. A table has no entry
+ * outside its spans, so a scan skips the other parts of the ledger.
  *
- * <p>The spans grow with each entry that the index gets. Sequences that this object has never seen are
- * <em>unknown</em>, and count as a span of every table. That is the part of the ledger that an older release or another
- * process has indexed.
+ * <p>The spans grow with each entry that is inserted into the index. Sequences that this object has never seen are
+ * <em>unknown</em>, and count as a span of every table. They are the part of the ledger that an older release or
+ * another process has indexed.
  *
- * <p>Threading: {@link #add} on the committer only; everything else from any thread.
+ * <p>Threading: only the committer may call {@link #add}. Any thread may call the other methods.
  */
 public final class TableSpans {
     /** The sequence after the last one that was added. */
     private final AtomicLong end;
 
     /**
-     * The table of the newest entries, which are not in {@link #tables} yet. The committer changes it under the lock.
+     * The table of the newest run of entries, which is not in {@link #tables} yet; null before the first entry. The
+     * committer changes it while it holds this object's monitor.
      */
     private @Nullable TableName newest;
 
@@ -42,16 +43,26 @@ public final class TableSpans {
     @GuardedBy("this")
     private final SpanList unknown = new SpanList();
 
-    /** The tables whose own spans also cover their entries in {@link #unknown}. */
+    /**
+     * The tables whose own spans also cover their entries in the {@link #unknown} ranges, so that their scans can
+     * ignore those ranges.
+     */
     @GuardedBy("this")
     private final Set<TableName> searched = new HashSet<>();
 
-    /** @param begin the first sequence that is added. {@link #addEarlier} describes those before it */
+    /**
+     * Creates empty spans.
+     *
+     * @param begin the first sequence that will be added. {@link #addEarlier} supplies the spans before it
+     */
     TableSpans(long begin) {
         this.end = new AtomicLong(begin);
     }
 
-    /** Records an entry. One that is not newer than all before is already covered. */
+    /**
+     * Records that a table has an entry at a sequence. A sequence that is not above all earlier ones is ignored,
+     * because it is already covered.
+     */
     void add(TableName table, long sequence) {
         if (sequence == end.getPlain() && newest != null && table.equals(newest)) {
             end.setRelease(sequence + 1);
@@ -70,7 +81,7 @@ public final class TableSpans {
         }
     }
 
-    /** Moves the newest entries into {@link #tables}, and returns the sequence after them. */
+    /** Moves the newest run of entries into {@link #tables}, and returns the sequence after it. */
     @GuardedBy("this")
     private long storeNewest() {
         long known = end.get();
@@ -86,7 +97,7 @@ public final class TableSpans {
         return tables.computeIfAbsent(table, unused -> new SpanList());
     }
 
-    /** Records that any table may have entries from {@code first} to before {@code before}. */
+    /** Records that any table may have entries in {@code [first, before)}. */
     synchronized void addUnknown(long first, long before) {
         if (first < before) {
             unknown.add(first, before);
@@ -95,8 +106,8 @@ public final class TableSpans {
     }
 
     /**
-     * The first span at or after a sequence in which a table may have entries. There always is one, because nothing is
-     * known about future entries.
+     * Returns the first span at or after a sequence in which a table may have entries. There always is one, because
+     * future sequences count as a span of every table.
      */
     synchronized Span next(TableName table, long from) {
         Span next = new Span(Math.max(from, storeNewest()), Long.MAX_VALUE);
@@ -109,7 +120,10 @@ public final class TableSpans {
         return other != null && other.first() < one.first() ? other : one;
     }
 
-    /** Tells for each sequence whether a scan of a table would look at it, as of now. It takes no lock. */
+    /**
+     * Returns a predicate that tests whether a scan of a table would visit a sequence. The predicate works on a copy of
+     * the current spans, and takes no lock.
+     */
     public synchronized LongPredicate coverage(TableName table) {
         long known = storeNewest();
         SpanList own = new SpanList();
@@ -119,15 +133,19 @@ public final class TableSpans {
         return sequence -> sequence >= known || own.contains(sequence) || any.contains(sequence);
     }
 
-    /** Whether {@link #next} can be wider than needed from a sequence on, until {@link #searched} is called. */
+    /**
+     * Returns whether a table's scan from a sequence would include unknown ranges, which a call of {@link #searched}
+     * could narrow.
+     */
     synchronized boolean isUnknown(TableName table, long from) {
         return unknown.next(from) != null && !searched.contains(table);
     }
 
     /**
-     * Records where a table has entries among the unknown sequences.
+     * Records where a table has entries within the unknown ranges.
      *
-     * @param found covers all entries of the table; null if they are too many to look at
+     * @param found spans that cover all entries of the table; null if the table is too large to search, in which case
+     *     all unknown ranges become its spans
      */
     synchronized void searched(TableName table, @Nullable SpanList found) {
         spansOf(table).addAll(found != null ? found : unknown, Long.MAX_VALUE);
@@ -135,7 +153,7 @@ public final class TableSpans {
     }
 
     /**
-     * Writes the unknown spans and the number of tables. For each table it writes name, whether it was searched, and
+     * Writes the unknown spans, the number of tables, and for each table its name, whether it was searched, and its
      * spans.
      */
     synchronized void encode(ByteWriter out) {
@@ -145,7 +163,11 @@ public final class TableSpans {
         tables.forEach((table, spans) -> spans.encode(out.text(table.toString()).u8(searched.contains(table) ? 1 : 0)));
     }
 
-    /** @param entries the bytes describe the sequences below this */
+    /**
+     * Reads spans that {@link #encode} has written.
+     *
+     * @param entries the exclusive end of the sequences that the stored spans describe
+     */
     static TableSpans decode(ByteReader in, long entries) throws CorruptionException {
         TableSpans decoded = new TableSpans(entries);
         decoded.read(in, entries);
@@ -164,10 +186,10 @@ public final class TableSpans {
     }
 
     /**
-     * Adds what an earlier process knew about the sequences before the first one that was added here.
+     * Merges in the spans that an earlier process has stored, for the sequences below {@code begin}.
      *
-     * @param earlier is used by no other thread
-     * @param begin as for the constructor
+     * @param earlier the stored spans, which no other thread may use
+     * @param begin the value that was passed to this object's constructor
      */
     synchronized void addEarlier(TableSpans earlier, long begin) {
         synchronized (earlier) {

@@ -19,22 +19,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the {@link TableSpans} of a database in {@code index/SPANS}:
- *
+ * Persists the {@link TableSpans} of a database in {@code index/SPANS}:
  * <pre>
  *   "BDBT" | u8 version 1 | {@link LedgerPoint} up to which it describes the ledger | {@link TableSpans#encode} | CRC32C of all before
  * </pre>
  *
- * <p>Each flush replaces the file before the manifest, so the file describes at least what the SSTables contain. It is
- * not a part of the manifest, because older releases must still read that. They leave the file behind. If it is behind,
- * missing, damaged or of another history, the rest of the ledger is unknown, and scans only read more.
+ * <p>Each flush replaces the file before the manifest, so the file covers at least what the SSTables contain. The spans
+ * are not in the manifest, because older releases must still read that. Those releases do not update this file. If it
+ * is stale, missing, corrupt or from a divergent history, the ledger range that it does not cover counts as unknown,
+ * which only makes scans read more.
  *
- * <p>The file is read at its first use, so a process that only gets or puts does not read it.
+ * <p>The file is read lazily, so a process that only does gets and puts does not read it before its first flush.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class TableSpansFile {
-    /** The path in the data directory. */
+    /** The file's path, relative to the data directory. */
     public static final String PATH = "index/SPANS";
 
     private static final Logger LOG = LoggerFactory.getLogger(TableSpansFile.class);
@@ -42,19 +42,23 @@ public final class TableSpansFile {
     private static final int MAGIC = 0x42444254;
     private static final int VERSION = 1;
 
-    /** A table takes at most about 600 bytes. */
+    /** The maximum number of bytes that are read from the file. A table takes at most about 600. */
     private static final int LENGTH_MAX = 1 << 30;
 
     private final FileSystem fileSystem;
     private final Path directory;
 
-    /** The end of what the SSTables contained at the open. */
+    /** The ledger point that the SSTables covered when the database was opened. */
     private final LedgerPoint begin;
 
     private final TableSpans spans;
     private volatile boolean loaded;
 
-    /** @param flushed the end of what the SSTables contain; null if they have nothing */
+    /**
+     * Creates the spans without reading the file yet.
+     *
+     * @param flushed the ledger point that the SSTables cover; null if there are none
+     */
     public TableSpansFile(FileSystem fileSystem, Path directory, @Nullable LedgerPoint flushed) {
         this.fileSystem = fileSystem;
         this.directory = directory;
@@ -63,12 +67,12 @@ public final class TableSpansFile {
         this.loaded = begin.isGenesis();
     }
 
-    /** The spans, for adding entries. They may lack those of the file. */
+    /** Returns the spans for adding entries, without loading the file. They may lack the stored spans. */
     TableSpans growing() {
         return spans;
     }
 
-    /** The spans of the whole ledger. */
+    /** Returns the spans of the whole ledger, and loads the file on the first call. */
     TableSpans spans(Ledger ledger) throws IOException {
         if (!loaded) {
             synchronized (this) {
@@ -94,10 +98,11 @@ public final class TableSpansFile {
     }
 
     /**
-     * What the file says; null if it is missing, has another version, or does not describe this ledger.
+     * Reads the stored spans. Returns null if the file is missing, has another format version, or does not describe
+     * this ledger.
      *
-     * @param known a point of the ledger. If the file ends there, no block is read
-     * @throws CorruptionException if the file is damaged
+     * @param known a point of the ledger. If the file ends there, it is validated without reading a block
+     * @throws CorruptionException if the file is corrupt
      */
     public static @Nullable TableSpans read(FileSystem fileSystem, Path directory, Ledger ledger, LedgerPoint known)
             throws IOException {
@@ -132,14 +137,14 @@ public final class TableSpansFile {
             LedgerPoint own = point.blocks() == known.blocks() ? known : ledger.pointAt(point.blocks());
             return own.lastHash().equals(point.lastHash()) && own.entries() == point.entries();
         } catch (CorruptionException ofLedger) {
-            return false; // That is no damage of this file.
+            return false; // The ledger is corrupt, not this file.
         }
     }
 
     /**
-     * Replaces the file. One thread at a time may call this.
+     * Atomically replaces the file. Only one thread at a time may call this.
      *
-     * @param synced all entries before it were added, and are synced in the ledger
+     * @param synced the ledger point up to which all entries have been added to the spans, and are synced in the ledger
      */
     void save(Ledger ledger, LedgerPoint synced) throws IOException {
         ByteWriter out = new ByteWriter(4096).i32(MAGIC).u8(VERSION);

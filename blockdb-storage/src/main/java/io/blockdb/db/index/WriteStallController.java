@@ -6,25 +6,32 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets writers wait while too much of the index waits to be flushed or compacted. This bounds the memory and the number
- * of SSTables that a read must search. It is the last bound: the throttle slows writers long before.
+ * Stalls writes while too many memtables wait to be flushed, or too many level-0 SSTables wait to be compacted. This
+ * bounds the memory, and the number of SSTables that a read must search. It is the last resort: the write throttle
+ * slows writers long before.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class WriteStallController {
-    /** Notified whenever there may be room. */
+    /** The index's monitor, on which stalled writers wait. It is notified whenever a stall may have ended. */
     private final Object monitor;
 
-    private final BooleanSupplier hasRoom;
+    private final BooleanSupplier hasCapacity;
     private final Runnable wakeMaintenance;
 
-    /** Number of writers that had to wait for room. Each asks for a flush that begins after its request. */
+    /**
+     * The number of flush requests so far. Each stalled writer makes one, and only a flush that begins afterwards
+     * serves it.
+     */
     private volatile long flushRequests;
 
-    /** The requests that were there when the newest flush began. */
+    /** The value of {@link #flushRequests} when the latest flush attempt began. */
     private volatile long requestsBegun;
 
-    /** The requests whose flush keeps failing. A single failure that is followed by a success does not count. */
+    /**
+     * The number of the latest request whose flush keeps failing. Writers with a request up to this one stop waiting. A
+     * single failure that is followed by a success does not count.
+     */
     @GuardedBy("monitor")
     private long requestsFailed;
 
@@ -33,39 +40,44 @@ public final class WriteStallController {
 
     private volatile boolean flushFailing;
 
-    /** When the present stall began; null if nobody waits. */
+    /** The {@link System#nanoTime} at which the current stall began; null if no writer is stalled. */
     private volatile @Nullable Long stalledSince;
 
     private volatile long stalls;
     private volatile long stallMicros;
 
-    /** @param monitor notified whenever the answer of {@code hasRoom} may have changed */
-    WriteStallController(Object monitor, BooleanSupplier hasRoom, Runnable wakeMaintenance) {
+    /**
+     * Creates the controller of one index.
+     *
+     * @param monitor notified whenever the result of {@code hasCapacity} may have changed
+     * @param hasCapacity returns whether writes may proceed
+     */
+    WriteStallController(Object monitor, BooleanSupplier hasCapacity, Runnable wakeMaintenance) {
         this.monitor = monitor;
-        this.hasRoom = hasRoom;
+        this.hasCapacity = hasCapacity;
         this.wakeMaintenance = wakeMaintenance;
     }
 
     /**
-     * Waits until there is room. Returns at once if the index has failed or is closed.
+     * Blocks while writes are stalled. Returns at once if the index has failed or is being closed.
      *
-     * @throws ReadOnlyException if flushing keeps failing. The caller has it tried once more, without the usual delay,
-     *     and does not wait for further tries
+     * @throws ReadOnlyException if flushing keeps failing. The call triggers one more attempt, without the usual retry
+     *     delay, and does not wait for later ones
      */
     public void await() throws ReadOnlyException {
-        if (hasRoom.getAsBoolean()) {
+        if (hasCapacity.getAsBoolean()) {
             return;
         }
         long begin = System.nanoTime();
         boolean interrupted = false;
-        Throwable refusal;
+        Throwable rejectionCause;
         synchronized (monitor) {
             stalls++;
             stalledSince = begin;
             long request = flushRequests + 1;
             flushRequests = request;
             wakeMaintenance.run();
-            while (!hasRoom.getAsBoolean() && requestsFailed < request) {
+            while (!hasCapacity.getAsBoolean() && requestsFailed < request) {
                 try {
                     monitor.wait();
                 } catch (InterruptedException e) {
@@ -74,32 +86,34 @@ public final class WriteStallController {
             }
             stalledSince = null;
             stallMicros += (System.nanoTime() - begin) / 1000;
-            refusal = hasRoom.getAsBoolean() ? null : flushFailure;
+            rejectionCause = hasCapacity.getAsBoolean() ? null : flushFailure;
         }
         if (interrupted) {
             Thread.currentThread().interrupt();
         }
-        if (refusal != null) {
+        if (rejectionCause != null) {
             throw new ReadOnlyException(
                     "the database accepts no writes until its index can be flushed; it keeps trying: "
-                            + refusal.getMessage(),
-                    refusal);
+                            + rejectionCause.getMessage(),
+                    rejectionCause);
         }
     }
 
-    /** Whether a writer waits for a flush that has not begun. Takes no lock. */
+    /** Returns whether a stalled writer waits for a flush that has not begun. Takes no lock. */
     boolean isFlushRequested() {
         return flushRequests > requestsBegun;
     }
 
-    /** A flush begins. If it fails, {@link #flushFailed} answers the writers that wait now. */
+    /**
+     * Records that a flush attempt begins. If it fails, {@link #flushFailed} releases the writers that are stalled now.
+     */
     void flushBegins() {
         synchronized (monitor) {
             requestsBegun = flushRequests;
         }
     }
 
-    /** Flushing keeps failing. Notifies those who waited for it when it began. */
+    /** Records that flushing keeps failing, and rejects the writes that were stalled when the last attempt began. */
     void flushFailed(Throwable cause) {
         synchronized (monitor) {
             requestsFailed = requestsBegun;
@@ -113,23 +127,25 @@ public final class WriteStallController {
         flushFailing = false;
     }
 
-    /** Whether flushing keeps failing. A delay would then only put off the refusal. Takes no lock. */
+    /**
+     * Returns whether flushing keeps failing. Throttling a write would then only postpone its rejection. Takes no lock.
+     */
     boolean isFlushFailing() {
         return flushFailing;
     }
 
-    /** For how many milliseconds the committer has been waiting; -1 if it does not wait. */
+    /** Returns the duration of the current stall in milliseconds, or -1 if no writer is stalled. */
     public long waitingMillis() {
         Long since = stalledSince;
         return since == null ? -1 : (System.nanoTime() - since) / 1_000_000;
     }
 
-    /** How often a writer had to wait. */
+    /** Returns the number of write stalls since the database was opened. */
     public long stalls() {
         return stalls;
     }
 
-    /** How long writers have waited, in microseconds. */
+    /** Returns the total duration of the finished write stalls, in microseconds. */
     public long stallMicros() {
         return stallMicros;
     }

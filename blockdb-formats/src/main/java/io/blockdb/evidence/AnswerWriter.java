@@ -313,6 +313,8 @@ public final class AnswerWriter {
     }
 
     private void writeRecords(AnswerSelector selected, @Nullable Checkpoint count, Checkpoint head) throws IOException {
+        assert selected.keys.containsAll(selected.keysBySequence.values())
+                : "the part would disclose an entry of a record outside the result";
         part.revisions(selected.keysBySequence, head);
         if (question.listsEntries()) {
             part.line(json -> {

@@ -311,8 +311,10 @@ public final class EvidenceWriter {
         for (AnchoredCheckpoint anchored : anchors) {
             anchor(anchored, head);
         }
-        String seal = db.seal(head, lines.hash()).note();
-        lines.add(json -> json.writeStringField("seal", seal));
+        Hash contents = lines.hash();
+        Checkpoint seal = db.seal(head, contents);
+        assert seal.isSealOf(head, contents) : "the seal does not cover the part's lines and checkpoint";
+        lines.add(json -> json.writeStringField("seal", seal.note()));
         return lines.bytes();
     }
 

@@ -113,6 +113,9 @@ public final class Verdict {
         findings.put(Claim.COMPLETE, complete());
         findings.put(Claim.RECORDED, recorded());
         findings.put(Claim.NOT_REWRITTEN, notRewritten(covered));
+        assert word(Claim.COMPLETE) != Word.PROVED || evidence.complete()
+                : "Complete is proved although a part has no proof of completeness";
+        assert word(Claim.RECORDED) != Word.PROVED : "Recorded is proved although only the seal vouches for it";
     }
 
     /**

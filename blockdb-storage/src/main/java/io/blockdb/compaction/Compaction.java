@@ -6,15 +6,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * One compaction: moves SSTables of a level to the next level, and merges them with SSTables there.
+ * The plan of one compaction, which moves SSTables from one level to the next and merges them with the overlapping
+ * SSTables there.
  *
  * @param level the source level
- * @param upper the files of the source level, at least one
- * @param lower the files of the next level whose key ranges overlap them
- * @param grandparents the files of the level after {@link #outputLevel} whose key ranges overlap these files. The
- *     output will have to be merged with them later
- * @param isTrivialMove whether the files can change their level without being rewritten, because {@code upper} are
- *     disjoint and {@code lower} is empty
+ * @param upper the input files of the source level, at least one
+ * @param lower the files of the next level whose key ranges overlap those of {@code upper}
+ * @param grandparents the files of the level below {@link #outputLevel} that overlap the inputs. The outputs will have
+ *     to be merged with them later
+ * @param isTrivialMove whether the files can change their level without being rewritten, because those in {@code upper}
+ *     are disjoint and {@code lower} is empty
  */
 public record Compaction(
         int level,
@@ -23,7 +24,7 @@ public record Compaction(
         List<SstableInfo> grandparents,
         boolean isTrivialMove) {
 
-    /** Copies the lists. */
+    /** Makes immutable copies of the lists. */
     public Compaction {
         assert !upper.isEmpty() && isAllIn(level, upper) : upper;
         assert isAllIn(level + 1, lower) : lower;
@@ -42,7 +43,7 @@ public record Compaction(
         return level + 1;
     }
 
-    /** All input files, upper first. */
+    /** Returns all input files: those of the source level, followed by those of the next level. */
     public List<SstableInfo> inputs() {
         List<SstableInfo> inputs = new ArrayList<>(upper);
         inputs.addAll(lower);
@@ -62,7 +63,7 @@ public record Compaction(
         return sum;
     }
 
-    /** The output of a trivial move: the upper files, in the next level. */
+    /** Returns the result of a trivial move: the input files, relabelled with the next level. */
     public List<SstableInfo> moved() {
         if (!isTrivialMove) {
             throw new IllegalStateException("the files of this compaction must be merged, not moved");
@@ -71,10 +72,10 @@ public record Compaction(
     }
 
     /**
-     * The version after this compaction.
+     * Returns the version in which this compaction's inputs are replaced by its outputs.
      *
-     * @param version the version for which it was picked, or a later one after further flushes
-     * @param outputs the files written by {@link CompactionJob}, or {@link #moved}
+     * @param version the version for which the compaction was picked, or a later one after further flushes
+     * @param outputs the files written by {@link CompactionJob}, or the result of {@link #moved}
      */
     public IndexVersion applyTo(IndexVersion version, List<SstableInfo> outputs) {
         return version.afterCompaction(inputs(), outputs);

@@ -4,42 +4,47 @@ import io.blockdb.manifest.IndexVersion;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures how far compaction is behind. Writers are slowed from a backlog of one half, and nearly stand still at 1.
+ * Measures how far compaction is behind, as a number that drives the write throttle. Writes are slowed from a backlog
+ * of 0.5, and nearly stop at 1.
  *
- * <p>The backlog adds the files of level 0 and the excess of the fullest deeper level. The finished part of a running
- * compaction counts as done. So the backlog falls steadily while a long compaction runs, and writers keep a steady
- * rate.
+ * <p>The backlog is the sum of a term for the number of level-0 files, and a term for the deeper level that most
+ * exceeds its target size. The finished part of a running compaction counts as done. So the backlog falls smoothly
+ * during a long compaction, and writers keep a steady rate.
  */
 public final class CompactionBacklog {
-    /** What a deeper level adds when it has twice its maximum size. */
+    /** The backlog that a level below level 0 contributes when it has twice its target size. */
     private static final double EXCESS_WEIGHT = 0.06;
 
-    /** The deeper levels add less than one half. So writers go on while a large old excess is worked off. */
+    /**
+     * The maximum backlog that the levels below level 0 contribute. It is under 0.5, so writes continue while a large
+     * old excess is compacted.
+     */
     private static final double DEEPER_MAX = 0.45;
 
     private CompactionBacklog() {}
 
-    /** What each file of level 0 adds. */
+    /** Returns the backlog that each level-0 file contributes. */
     public static double perFile(CompactionOptions options) {
         return 0.5 / options.level0Urgent();
     }
 
     /**
-     * The backlog of a version.
+     * Computes the backlog of a version.
      *
      * @param running a compaction that is not applied to the version yet, or null
-     * @param progress its finished part, from 0 to 1
+     * @param progress the finished fraction of that compaction, from 0 to 1
      */
     public static double of(
             CompactionOptions options, IndexVersion version, @Nullable Compaction running, double progress) {
         double files = version.level(0).size();
         double[] bytes = new double[IndexVersion.LEVELS];
         for (int level = 0; level < bytes.length; level++) {
-            // Level 0 is on its way to level 1, so compacting it must not raise the backlog.
+            // Count the bytes of level 0 as part of level 1, so that compacting level 0 does not raise the backlog.
             bytes[Math.max(1, level)] += (double) version.totalBytes(level);
         }
         if (running != null && running.level() == 0) {
-            // The files stay until the end. With this limit, the backlog reaches 1 before their number stops writers.
+            // The inputs stay in level 0 until the compaction ends. Cap the credit for progress, so that the backlog
+            // reaches 1 before the file count stalls writers.
             files -= progress * Math.min(running.upper().size(), options.level0Urgent());
         } else if (running != null) {
             double moved = progress * (double) Compaction.bytes(running.upper());

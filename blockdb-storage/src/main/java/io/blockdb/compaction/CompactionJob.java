@@ -20,16 +20,16 @@ import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
 
 /**
- * Runs compactions that are not trivial moves: merges the inputs, and writes and syncs the outputs and their names. The
- * caller must update the manifest. Until then the outputs are not used.
+ * Runs compactions that are not trivial moves: a k-way merge of the inputs into new SSTables, which it syncs together
+ * with their directory. The outputs are unused until the caller adds them to the manifest.
  *
- * <p>{@link OutputSplitter} ends the outputs, but never between two entries of one key.
+ * <p>{@link OutputSplitter} decides where an output ends, but all revisions of a key stay in one file.
  *
- * <p>Threading: one thread at a time, except that other threads may change the result of {@code cancelled}.
+ * <p>Threading: not thread-safe, but other threads may change the result of {@code cancelled}.
  */
 public final class CompactionJob {
-    /** Number of entries written between two calls of {@code cancelled}. */
-    private static final int ENTRIES_PER_LOOK = 256;
+    /** The number of entries written between two checks for cancellation. */
+    private static final int ENTRIES_PER_CANCEL_CHECK = 256;
 
     private final FileSystem fileSystem;
     private final Path dataDirectory;
@@ -38,17 +38,20 @@ public final class CompactionJob {
     private final LongSupplier fileNumbers;
     private final BooleanSupplier cancelled;
 
-    /** The entries of the current or last compaction, and how many of them are written. */
+    /**
+     * The number of entries in the inputs of the current or last compaction. It starts at 1, because {@link #progress}
+     * divides by it.
+     */
     private long inputEntries = 1;
 
     private long writtenEntries;
 
     /**
-     * Creates an instance for several compactions.
+     * Creates a job that can run any number of compactions, one after the other.
      *
      * @param sstableOptions returns the options for the files of a level
      * @param fileNumbers returns unique numbers for new files
-     * @param cancelled whether to stop
+     * @param cancelled polled during a compaction, and returns true to abort it
      */
     public CompactionJob(
             FileSystem fileSystem,
@@ -65,7 +68,7 @@ public final class CompactionJob {
         this.cancelled = cancelled;
     }
 
-    /** The manifest's description of an SSTable in a level. */
+    /** Creates the manifest's description of a newly written SSTable in a level. */
     public static SstableInfo info(SstableSummary summary, int level) {
         return new SstableInfo(
                 summary.fileNumber(),
@@ -98,12 +101,15 @@ public final class CompactionJob {
         }
     }
 
-    /** The finished part of the current compaction, from 0 to 1. {@code cancelled} may ask for it. */
+    /**
+     * Returns the finished fraction of the current compaction, from 0 to 1. The {@code cancelled} callback may call
+     * this.
+     */
     public double progress() {
         return (double) writtenEntries / inputEntries;
     }
 
-    /** The outputs of one compaction. */
+    /** Writes the output files of one compaction, and deletes them after a failure. */
     private final class Outputs {
         private final Compaction compaction;
         private final List<SstableInfo> finished = new ArrayList<>();
@@ -142,7 +148,7 @@ public final class CompactionJob {
                     sstableOptions.apply(compaction.outputLevel()))) {
                 boolean more = true;
                 for (long count = 0; more && !isComplete(writer, merged, count); count++) {
-                    if (count % ENTRIES_PER_LOOK == 0 && cancelled.getAsBoolean()) {
+                    if (count % ENTRIES_PER_CANCEL_CHECK == 0 && cancelled.getAsBoolean()) {
                         throw new CancellationException("the compaction was cancelled");
                     }
                     writer.copy(merged);
@@ -154,7 +160,10 @@ public final class CompactionJob {
             }
         }
 
-        /** Whether the file, which has {@code count} entries, ends before the current entry of the cursor. */
+        /**
+         * Returns whether the current output, which has {@code count} entries, must end before the cursor's current
+         * entry.
+         */
         private boolean isComplete(SstableWriter writer, EntryCursor merged, long count) {
             byte[] key = merged.keyArray();
             int offset = merged.keyOffset();

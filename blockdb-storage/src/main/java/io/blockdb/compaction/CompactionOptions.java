@@ -7,23 +7,27 @@ package io.blockdb.compaction;
  * @param sstableSize approximate size of an SSTable, at least 1
  */
 public record CompactionOptions(int level0Threshold, long sstableSize) {
-    /** Maximum size of level 1, in full SSTables. */
+    /** The target size of level 1, in full-size SSTables. */
     private static final int LEVEL_1_SSTABLES = 4;
 
     /** Growth factor from one level to the next. */
     private static final int LEVEL_GROWTH = 10;
 
-    /** Maximum input of a compaction in full SSTables, if possible, so that it takes seconds and not minutes. */
+    /**
+     * The soft limit on the input of one compaction, in full-size SSTables, so that it takes seconds and not minutes.
+     */
     private static final int INPUT_SSTABLES_MAX = 25;
 
     /**
-     * Maximum overlap of an output with the level below it, in full SSTables. It limits the later compaction of the
-     * output.
+     * The maximum overlap of one output file with the level below it, in full-size SSTables. It bounds the cost of
+     * compacting that file later.
      */
     private static final int GRANDPARENT_SSTABLES_MAX = 10;
 
-    /** An SSTable below this fraction of the full size is small. Small SSTables are merged instead of moved. */
-    private static final int SMALL_PART = 8;
+    /**
+     * An SSTable counts as small below the full size divided by this. Small SSTables are merged instead of being moved.
+     */
+    private static final int SMALL_DIVISOR = 8;
 
     /**
      * Checks the ranges.
@@ -37,17 +41,20 @@ public record CompactionOptions(int level0Threshold, long sstableSize) {
         }
     }
 
-    /** With this many files, level 0 goes before deeper work, and writers begin to be slowed. */
+    /**
+     * Returns the number of level-0 files at which their compaction takes priority over deeper levels, and write
+     * throttling begins.
+     */
     int level0Urgent() {
         return 4 * level0Threshold;
     }
 
-    /** Writers stop when level 0 has this many files, because a read must search all of them. */
+    /** Returns the number of level-0 files at which writes stall, because a read must search all of them. */
     public int level0Max() {
         return 3 * level0Urgent();
     }
 
-    /** Target size of a level from 1 on, in bytes. */
+    /** Returns the target size in bytes of level 1 or a deeper level. */
     long levelBytesMax(int level) {
         long bytes = saturated(sstableSize, LEVEL_1_SSTABLES);
         for (int i = 1; i < level; i++) {
@@ -65,7 +72,7 @@ public record CompactionOptions(int level0Threshold, long sstableSize) {
     }
 
     boolean isSmall(long fileSize) {
-        return fileSize < sstableSize / SMALL_PART;
+        return fileSize < sstableSize / SMALL_DIVISOR;
     }
 
     private static long saturated(long bytes, int factor) {

@@ -9,46 +9,50 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses what to compact next. It uses levelled compaction: level 0 has a maximum number of files, the others have a
- * maximum size. The deeper level that exceeds its limit most is compacted first. Level 0 gathers files meanwhile,
- * because each of its compactions rewrites level 1. Once it has so many that writers are slowed, it goes before the
- * deeper work.
+ * Chooses the next compaction, using levelled compaction: level 0 has a limit on its number of files, and each deeper
+ * level has a target size. The deeper level that exceeds its target most is compacted first. Level 0 accumulates files
+ * meanwhile, because each of its compactions rewrites level 1. Once it has so many that writes are throttled, it takes
+ * priority.
  *
- * <p>Rules for every choice:
- *
+ * <p>Every choice follows these rules:
  * <ol>
- *   <li>A file of level 0 is compacted only together with every older overlapping file of level 0, and with all files
- *       of level 1 that overlap their key range. So newer revisions of a key always stay above older ones.
- *   <li>Files that overlap neither an older file of level 0 nor the next level are moved without being rewritten. So
- *       data inserted in key order is written only once. Small files are merged instead, because otherwise their number
- *       would keep growing.
- *   <li>A compaction reads at most 25 full files, unless a single file and its overlap have more. To keep the overlap
- *       small, an output is ended when it overlaps 10 full files of the level below it ({@link OutputSplitter}), and a
- *       file with a larger overlap is not moved without being rewritten.
+ *   <li>A level-0 file is compacted only together with every older overlapping level-0 file, and with all level-1 files
+ *       that overlap their key range. So the newer revisions of a key always stay above the older ones.
+ *   <li>Files that overlap neither an older level-0 file nor the next level are moved without being rewritten (a
+ *       trivial move). So data that is inserted in key order is written only once. Small files are merged instead,
+ *       because otherwise their number would keep growing.
+ *   <li>A compaction reads at most 25 full-size files, unless a single file and its overlap are larger. To keep
+ *       overlaps small, an output is ended when it overlaps 10 full-size files of the level below it
+ *       ({@link OutputSplitter}), and a file with a larger overlap is not moved trivially.
  *   <li>From level 1 on, the file with the smallest overlap relative to its size is chosen, together with other files
  *       in the same key range.
  * </ol>
  *
- * <p>Choosing files round-robin by key was rejected, because its position must be stored, and it rewrites more data if
- * keys are not evenly distributed.
+ * <p>Choosing files round-robin by key was rejected, because the position must be stored, and it rewrites more data if
+ * keys are unevenly distributed.
  *
  * <p>The same version always gives the same choice. Threading: immutable.
  */
 public final class CompactionPicker {
     private static final int LAST_LEVEL = IndexVersion.LEVELS - 1;
 
-    /** A read pays for compacting this many bytes. It loses less time than that takes, but somebody waits for it. */
+    /**
+     * The bytes of compaction that one read justifies. The extra level-0 files cost a read less time than compacting
+     * that much takes, but a caller waits for the read.
+     */
     private static final int BYTES_PER_READ = 256;
 
-    /** A compaction also costs several syncs, however small it is. */
+    /** The minimum number of reads that trigger a compaction, which costs several fsyncs however small it is. */
     private static final int READS_MIN = 100_000;
 
-    /** A level with this many times its maximum size goes first in any case. Otherwise it could wait for ever. */
+    /**
+     * The multiple of its target size at which a deeper level takes priority even over an urgent level 0. Otherwise it
+     * could starve.
+     */
     private static final int FILL_MAX = 8;
 
     private final CompactionOptions options;
 
-    /** Creates a picker with these options. */
     public CompactionPicker(CompactionOptions options) {
         this.options = options;
     }
@@ -69,15 +73,16 @@ public final class CompactionPicker {
             return null;
         }
         Compaction compaction = pickLevel0(version);
-        // With a large level 1, only a few files of level 0 would fit into the compaction that rewrites it.
+        // If level 1 is large, shrink it first. Otherwise only a few level-0 files would fit into the compaction that
+        // rewrites it.
         boolean tooLarge = Compaction.bytes(compaction.lower()) > options.inputBytesMax() / 3 * 2;
         return tooLarge && isOver(version, 1) ? pickSorted(version, 1) : compaction;
     }
 
     /**
-     * Number of bytes that must move down until no level exceeds its limit. A byte counts once for each level that it
-     * leaves. The result is 0 if and only if there is nothing to pick. Overlapping data that must be rewritten is not
-     * counted.
+     * Returns the compaction debt: the bytes that must move down until no level exceeds its limit. A byte counts once
+     * for each level that it leaves. Overlapping data that must be rewritten is not counted. The result is 0 if and
+     * only if there is nothing to pick.
      */
     public long compactionDebt(IndexVersion version) {
         long debt = 0;
@@ -100,7 +105,7 @@ public final class CompactionPicker {
                 : version.totalBytes(level) > options.levelBytesMax(level);
     }
 
-    /** The size of a level from 1 on, as a multiple of its maximum. */
+    /** Returns the size of level 1 or a deeper level, as a multiple of its target size. */
     private double fill(IndexVersion version, int level) {
         return (double) version.totalBytes(level) / options.levelBytesMax(level);
     }
@@ -108,15 +113,15 @@ public final class CompactionPicker {
     // ---- Level 0
 
     /**
-     * After how many reads of a version it pays to compact level 0 before it is full, because each read searches all
-     * its files. 0 if it never does.
+     * Returns the number of reads of a version after which it pays to compact level 0 early, because each read searches
+     * all its files. Returns 0 if it never pays.
      */
     public static long readsWorthCompacting(IndexVersion version) {
         int runs = version.level(0).size() + Math.min(1, version.level(1).size());
         return runs < 2 ? 0 : Math.max(READS_MIN, (version.totalBytes(0) + version.totalBytes(1)) / BYTES_PER_READ);
     }
 
-    /** A compaction of level 0, which must not be empty. */
+    /** Picks a compaction of level 0, whether or not it is over its limit. The level must not be empty. */
     public Compaction pickLevel0(IndexVersion version) {
         List<SstableInfo> oldestFirst = new ArrayList<>(version.level(0));
         Collections.reverse(oldestFirst);
@@ -132,7 +137,10 @@ public final class CompactionPicker {
         return merge(version, 0, upper);
     }
 
-    /** The files that overlap no older file, none in level 1, and not too many in level 2. */
+    /**
+     * Returns the level-0 files that allow a trivial move: they overlap no older level-0 file, nothing in level 1, and
+     * not too much of level 2.
+     */
     private List<SstableInfo> movable(IndexVersion version, List<SstableInfo> oldestFirst) {
         List<SstableInfo> movable = new ArrayList<>();
         for (int i = 0; i < oldestFirst.size(); i++) {
@@ -147,8 +155,9 @@ public final class CompactionPicker {
     }
 
     /**
-     * Chooses the oldest file, and then, from old to new, files that overlap the chosen ones or are small, each with
-     * the older files that it overlaps. Stops when the next file would exceed the limit.
+     * Chooses the level-0 files to merge. Begins with the oldest, and adds, from old to new, each file that is small or
+     * overlaps the chosen ones, together with the older files that it overlaps. Stops before the input would exceed its
+     * size limit.
      */
     private List<SstableInfo> mergeable(IndexVersion version, List<SstableInfo> oldestFirst) {
         List<SstableInfo> chosen = List.of(oldestFirst.get(0));
@@ -170,9 +179,9 @@ public final class CompactionPicker {
         return chosen;
     }
 
-    /** All of these files that overlap the range, or the range extended by such files. */
-    private static List<SstableInfo> closure(List<SstableInfo> files, CompactionRange begun) {
-        CompactionRange range = begun;
+    /** Returns the files that overlap a key range, directly or through a chain of other overlapping files. */
+    private static List<SstableInfo> closure(List<SstableInfo> files, CompactionRange initialRange) {
+        CompactionRange range = initialRange;
         List<SstableInfo> inside = List.of();
         while (true) {
             List<SstableInfo> found = files.stream().filter(range::overlaps).toList();
@@ -184,7 +193,7 @@ public final class CompactionPicker {
         }
     }
 
-    // ---- The levels below
+    // ---- Level 1 and deeper
 
     private Compaction pickSorted(IndexVersion version, int level) {
         SstableInfo best = null;
@@ -211,7 +220,10 @@ public final class CompactionPicker {
         return merge(version, level, widened(version, level, best));
     }
 
-    /** The file, and neighbours that can be added without overlapping more files of the next level. */
+    /**
+     * Returns a file together with its neighbours in the same level, if those add no input from the next level and fit
+     * the size limit. Otherwise returns the file alone.
+     */
     private List<SstableInfo> widened(IndexVersion version, int level, SstableInfo file) {
         List<SstableInfo> lower = below(version, level, CompactionRange.of(file));
         if (lower.isEmpty()) {
@@ -219,12 +231,13 @@ public final class CompactionPicker {
         }
         CompactionRange range = CompactionRange.of(lower).with(file);
         List<SstableInfo> upper = version.overlapping(level, range.from(), range.to());
-        boolean drawsInMore = below(version, level, CompactionRange.of(upper)).size() > lower.size();
+        boolean addsLowerFiles =
+                below(version, level, CompactionRange.of(upper)).size() > lower.size();
         boolean tooMuch = Compaction.bytes(upper) + Compaction.bytes(lower) > options.inputBytesMax();
-        return drawsInMore || tooMuch ? List.of(file) : upper;
+        return addsLowerFiles || tooMuch ? List.of(file) : upper;
     }
 
-    // ---- Both
+    // ---- All levels
 
     private boolean isMovable(IndexVersion version, int level, SstableInfo file) {
         CompactionRange range = CompactionRange.of(file);
@@ -232,7 +245,7 @@ public final class CompactionPicker {
                 && Compaction.bytes(below(version, level + 1, range)) <= options.grandparentBytesMax();
     }
 
-    /** The files of the next level that overlap the range. */
+    /** Returns the files of level {@code level + 1} that overlap a key range; none if {@code level} is the last. */
     private static List<SstableInfo> below(IndexVersion version, int level, CompactionRange range) {
         return level < LAST_LEVEL ? version.overlapping(level + 1, range.from(), range.to()) : List.of();
     }
@@ -257,8 +270,8 @@ public final class CompactionPicker {
     }
 
     /**
-     * Whether some files that leave their level take along each older file that they overlap. Otherwise a read would
-     * find the older revision of a key first. Only the files of level 0 overlap.
+     * Returns whether the files that leave a level include every older file of that level that they overlap. Otherwise
+     * a read would find the older revision of a key first. This matters only in level 0, where files overlap.
      */
     private static boolean leavesNoOlderRevision(IndexVersion version, int level, List<SstableInfo> leaving) {
         for (SstableInfo file : leaving) {
@@ -272,7 +285,7 @@ public final class CompactionPicker {
     }
 
     /**
-     * A range of keys, inclusive: the smallest range that contains the keys of some files.
+     * An inclusive range of index keys: the smallest range that covers a set of SSTables.
      *
      * @param from the smallest index key; must not be modified
      * @param to the largest index key; must not be modified
@@ -282,7 +295,7 @@ public final class CompactionPicker {
             return new CompactionRange(file.smallestKey(), file.largestKey());
         }
 
-        /** The range of at least one file. */
+        /** Returns the smallest range that covers all the files, of which there must be at least one. */
         static CompactionRange of(List<SstableInfo> files) {
             CompactionRange range = of(files.get(0));
             for (SstableInfo file : files) {

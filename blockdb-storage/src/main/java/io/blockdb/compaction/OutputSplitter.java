@@ -5,45 +5,49 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Decides where the outputs of a compaction end. An output ends at the full size, or when it overlaps too many bytes of
- * the grandparents. It ends earlier where a grandparent ends. Otherwise two outputs would overlap one grandparent, and
- * their compactions would rewrite it twice.
+ * Decides where the output files of a compaction end. An output ends at the full size, or when it overlaps too many
+ * bytes of grandparents (the files one level below the output level). It ends earlier at the end of a grandparent.
+ * Otherwise two outputs would overlap that grandparent, and their compactions would rewrite it twice.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class OutputSplitter {
-    /** An output may end with a grandparent once it has this fraction of the full size. */
-    private static final int ALIGNED_PART = 3;
+    /** An output may end early, at the end of a grandparent, once it has the full size divided by this. */
+    private static final int ALIGNED_DIVISOR = 3;
 
     private final CompactionOptions options;
     private final List<SstableInfo> grandparents;
-    /** The first grandparent that does not end before the current key. */
+    /** The position of the first grandparent that does not end before the current key. */
     private int next;
 
-    /** Total size of the grandparents that the current output has passed, in bytes. */
-    private long passed;
+    /** The total size in bytes of the grandparents that end within the current output's key range. */
+    private long overlapBytes;
 
-    /** @param grandparents disjoint and sorted by key */
+    /**
+     * Creates a splitter for one compaction.
+     *
+     * @param grandparents the overlapping files one level below the output level, disjoint and sorted by key
+     */
     OutputSplitter(CompactionOptions options, List<SstableInfo> grandparents) {
         this.options = options;
         this.grandparents = grandparents;
     }
 
     /**
-     * Whether {@code key[0, length)} begins a new output. It must not be less than the previous keys.
+     * Returns whether a new output file must begin with {@code key[0, length)}. Keys must be passed in ascending order.
      *
      * @param outputBytes the size of the current output; 0 if it has no entry
      */
     boolean splitsBefore(byte[] key, int length, long outputBytes) {
         boolean aligned = false;
         while (next < grandparents.size() && endsBefore(grandparents.get(next), key, length)) {
-            passed += grandparents.get(next++).fileSize();
+            overlapBytes += grandparents.get(next++).fileSize();
             aligned = true;
         }
-        long enough = aligned ? options.sstableSize() / ALIGNED_PART : options.sstableSize();
-        boolean splits = outputBytes > 0 && (outputBytes >= enough || passed > options.grandparentBytesMax());
+        long enough = aligned ? options.sstableSize() / ALIGNED_DIVISOR : options.sstableSize();
+        boolean splits = outputBytes > 0 && (outputBytes >= enough || overlapBytes > options.grandparentBytesMax());
         if (splits || outputBytes == 0) {
-            passed = 0;
+            overlapBytes = 0;
         }
         return splits;
     }

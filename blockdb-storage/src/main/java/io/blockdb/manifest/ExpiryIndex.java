@@ -13,13 +13,13 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * Knows roughly where in the ledger the entries are that expire at a time. An expiry writes nothing, so a list of
- * changes would otherwise have to read the whole table.
+ * Maps each table's expiry times to approximate ranges of sequences, to find the entries that expire in a period. An
+ * expiry writes no entry, so without this index a diff between two snapshots would have to read the whole table.
  *
- * <p>The times of a table are grouped into at most {@value #BUCKETS_MAX} buckets, by dropping their lowest bits. Each
+ * <p>A table's expiry times are grouped into at most {@value #BUCKETS_MAX} buckets, by dropping their lowest bits. Each
  * bucket has one span of sequences that contains all its entries.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class ExpiryIndex {
     private static final int BUCKETS_MAX = 512;
@@ -27,7 +27,7 @@ public final class ExpiryIndex {
     @GuardedBy("this")
     private final Map<TableName, TimeBuckets> tables = new TreeMap<>();
 
-    /** The sequences from {@code first} to before {@code end}. */
+    /** The range of sequences from {@code first} (inclusive) to {@code end} (exclusive). */
     public record Span(long first, long end) {
         public long length() {
             return end - first;
@@ -37,7 +37,10 @@ public final class ExpiryIndex {
             return new Span(Math.min(first, other.first), Math.max(end, other.end));
         }
 
-        /** Ascending spans without overlap that have the same sequences, as far as these are below {@code before}. */
+        /**
+         * Normalises spans: returns ascending, disjoint spans that cover the same sequences, except those at or above
+         * {@code before}.
+         */
         public static List<Span> separate(List<Span> spans, long before) {
             List<Span> separate = new ArrayList<>();
             long reached = 0;
@@ -53,7 +56,12 @@ public final class ExpiryIndex {
         }
     }
 
-    /** @param shift how many bits of the times were dropped */
+    /**
+     * The expiry buckets of one table.
+     *
+     * @param shift the number of low bits that are dropped from an expiry time to get its bucket
+     * @param spans the span of sequences of each bucket
+     */
     private record TimeBuckets(int shift, NavigableMap<Long, Span> spans) {
         TimeBuckets wider() {
             NavigableMap<Long, Span> wider = new TreeMap<>();
@@ -76,7 +84,10 @@ public final class ExpiryIndex {
         tables.put(table, buckets);
     }
 
-    /** Spans that have all entries of a table which expire between two times, inclusive. They may overlap. */
+    /**
+     * Returns spans that include every entry of a table that expires between two times (inclusive, in microseconds
+     * since the epoch). The spans may overlap, and include other entries.
+     */
     public synchronized List<Span> spans(TableName table, long fromTime, long toTime) {
         TimeBuckets buckets = tables.get(table);
         return buckets == null || toTime < fromTime
@@ -86,7 +97,10 @@ public final class ExpiryIndex {
                         .values());
     }
 
-    /** Whether {@link #spans} finds an entry. */
+    /**
+     * Returns whether an entry's sequence lies in the span of its expiry time's bucket, so that {@link #spans} would
+     * find it.
+     */
     public synchronized boolean contains(TableName table, long sequence, long expiresAt) {
         TimeBuckets buckets = tables.get(table);
         Span span = buckets == null ? null : buckets.spans.get(expiresAt >> buckets.shift);
@@ -100,7 +114,7 @@ public final class ExpiryIndex {
         return copy;
     }
 
-    /** Writes the part of the manifest that {@link ManifestFormat} calls expiries. */
+    /** Writes this index as the expiries section of the manifest ({@link ManifestFormat}). */
     synchronized void encode(ByteWriter out) {
         out.varint(tables.size());
         tables.forEach((table, buckets) -> {

@@ -12,11 +12,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of the index at one moment: the live SSTables by level, and the point of the ledger that they reach. Each
- * edit creates a new version.
+ * One version of the index on disk, like LevelDB's Version: the live SSTables by level, and the ledger point up to
+ * which they contain all entries. Each edit creates a new version.
  *
  * <p>Invariants of every version:
- *
  * <ol>
  *   <li>Level 0 contains the flushed files, newest first by largest sequence. They may overlap.
  *   <li>In each level from 1 on, the files are sorted by key and do not overlap. So all revisions of a key in a level
@@ -24,14 +23,17 @@ import org.jspecify.annotations.Nullable;
  *       one key cannot be split between files, however many there are.
  *   <li>For each key, the revisions in a file of level 0 are newer than those in later files of level 0, and the
  *       revisions in a level are newer than those in the levels below. So a read searches level 0 in order and then the
- *       levels below, and the first revision at or below its sequence is the right one. Flush and compaction must
- *       ensure this rule, because it cannot be checked with key ranges. The other rules are checked here.
+ *       levels below, and the first revision at or below its sequence is the right one. Flushes and compactions must
+ *       ensure this invariant, because it cannot be checked with key ranges. The constructor checks the other two.
  * </ol>
  *
  * <p>Threading: immutable.
  */
 public final class IndexVersion {
-    /** Number of levels. The last one has no size limit. With the default sizes the one above it has 2.5 TB. */
+    /**
+     * The number of levels. The last level has no size limit. With the default settings, the level above it has a
+     * target size of 2.5 TB.
+     */
     public static final int LEVELS = 7;
 
     private static final Comparator<SstableInfo> NEWEST_FIRST =
@@ -50,9 +52,9 @@ public final class IndexVersion {
     private final @Nullable ExpiryIndex expiries;
 
     /**
-     * Creates a version with these files, in any order.
+     * Creates a version with these files, which may be given in any order.
      *
-     * @throws IllegalArgumentException if they violate a rule
+     * @throws IllegalArgumentException if the files or numbers violate an invariant
      */
     IndexVersion(
             long number,
@@ -126,7 +128,10 @@ public final class IndexVersion {
         }
     }
 
-    /** The index of an empty ledger: no files, no point reached, file numbers from 1. */
+    /**
+     * Returns version 0, which stands for an index without a manifest: it has no files, covers no part of the ledger,
+     * and numbers its files from 1.
+     */
     public static IndexVersion empty() {
         return new IndexVersion(0, List.of(), null, null, 1, 0, null);
     }
@@ -150,29 +155,33 @@ public final class IndexVersion {
         return all;
     }
 
-    /** The ledger to which the SSTables belong; null if there are none yet. */
+    /** Returns the id of the ledger from which the SSTables were derived; null exactly if {@link #reached} is null. */
     public @Nullable LedgerId ledgerId() {
         return ledgerId;
     }
 
     /**
-     * The point of the ledger up to which the SSTables have every entry, and none after it; null if there are none yet.
+     * Returns the index's watermark: the SSTables contain every entry before this ledger point, and none after it. Null
+     * if the index has not recorded a point yet.
      */
     public @Nullable LedgerPoint reached() {
         return reached;
     }
 
-    /** Greater than the number of every SSTable that is or was live. */
+    /** Returns a file number that is greater than that of every SSTable that is or was live. */
     public long nextFileNumber() {
         return nextFileNumber;
     }
 
-    /** Every erasure in {@code _erasures} with a lower sequence number has been carried out on disk. */
+    /** Returns the sequence below which every entry of {@code _erasures} has been carried out on disk. */
     public long erasuresDoneThrough() {
         return erasuresDoneThrough;
     }
 
-    /** Where the entries of the SSTables are that expire; null if that is unknown. It must not be changed. */
+    /**
+     * Returns the index of the expiry times in the SSTables, or null if it is unknown, as in a manifest of format
+     * version 1. The caller must not modify it.
+     */
     public @Nullable ExpiryIndex expiries() {
         return totalBytes == 0 ? new ExpiryIndex() : expiries;
     }
@@ -205,7 +214,7 @@ public final class IndexVersion {
         return Arrays.compareUnsigned(file.smallestKey(), indexKey) <= 0 ? file : null;
     }
 
-    /** The files of a level that may have a key in the range, inclusive, in the level's order. */
+    /** Returns the files of a level whose key ranges overlap {@code [from, to]}, in the level's order. */
     public List<SstableInfo> overlapping(int level, byte[] from, byte[] to) {
         List<SstableInfo> files = levels.get(level);
         if (files.isEmpty()) {
@@ -239,20 +248,20 @@ public final class IndexVersion {
     // ---- Edits
 
     /**
-     * The first version of an index, without content. It is written to disk before the first SSTable, so that an
-     * SSTable without a manifest always means that the manifest was lost.
+     * Returns the first version of an index, which has no files. It is written to disk before the first SSTable, so
+     * that an SSTable without a manifest always means that the manifest was lost.
      */
     public static IndexVersion begun() {
         return new IndexVersion(1, List.of(), null, null, 1, 0, null);
     }
 
     /**
-     * The version after a flush. Its {@link #expiries} are unknown.
+     * Returns the version after a flush. Its {@link #expiries} are unknown until {@link #withExpiries} sets them.
      *
-     * @param added the new files of level 0, with all entries between {@link #reached} and the new point; empty if
-     *     there are none
-     * @param ledger the ledger to which they belong
-     * @param newReached not before {@link #reached}
+     * @param added the new level-0 files, with all entries between {@link #reached} and the new point; empty if there
+     *     are none
+     * @param ledger the id of the ledger from which the files were derived
+     * @param newReached the new watermark, which must not be before {@link #reached}
      */
     public IndexVersion afterFlush(Collection<SstableInfo> added, LedgerId ledger, LedgerPoint newReached) {
         if (ledgerId != null && !ledger.equals(ledgerId)) {
@@ -275,7 +284,8 @@ public final class IndexVersion {
     }
 
     /**
-     * The version after files were merged or moved: replaces files with others that have the same entries.
+     * Returns the version after a compaction or trivial move, in which {@code added} replaces {@code removed}. Both
+     * must have the same entries.
      *
      * @throws IllegalArgumentException if a removed file is not in this version, or the numbers of entries differ
      */
@@ -295,10 +305,10 @@ public final class IndexVersion {
     }
 
     /**
-     * The version after entries were removed from a file for good.
+     * Returns the version after erased entries were removed from one SSTable, which happens only in a secondary index.
      *
      * @param file a file of this version
-     * @param left the file with its other entries, in the same level; empty if there are none
+     * @param left the file's replacement in the same level; empty if no entry remains
      */
     public IndexVersion afterErasing(SstableInfo file, List<SstableInfo> left) {
         List<SstableInfo> files = files();
@@ -312,19 +322,19 @@ public final class IndexVersion {
     }
 
     /**
-     * The version of an index that was found to be damaged: it has no files. The point reached is kept, as evidence of
-     * how far the ledger was synced. The missing entries show that the index must be rebuilt.
+     * Returns the version that replaces a corrupt index: it has no files. It keeps the watermark, as evidence of how
+     * far the ledger was synced. The next open sees that entries are missing, and rebuilds the index.
      */
     public IndexVersion givenUp() {
         return new IndexVersion(number + 1, List.of(), ledgerId, reached, nextFileNumber, erasuresDoneThrough, null);
     }
 
     /**
-     * The version after erasures were carried out on disk.
+     * Returns the version that records further erasures as carried out on disk.
      *
-     * @param ledger the ledger to which they belong
-     * @param begin the first point of the ledger, which becomes the point reached if there is no SSTable yet
-     * @param through every erasure with a lower sequence number was carried out; not less than
+     * @param ledger the id of the ledger that contains the erasures
+     * @param begin the first point of the ledger, which becomes the watermark if the index has none yet
+     * @param through the sequence below which every erasure has been carried out; not less than
      *     {@link #erasuresDoneThrough}
      */
     public IndexVersion afterErasures(LedgerId ledger, LedgerPoint begin, long through) {
@@ -337,14 +347,14 @@ public final class IndexVersion {
     }
 
     /**
-     * The version for a copy of the database, in which no erasure counts as carried out, because the copied ledger may
-     * still contain erased values.
+     * Returns the version for a copy of the database. No erasure counts as carried out in it, because the copied ledger
+     * may still contain erased values.
      */
     public IndexVersion withoutErasures() {
         return new IndexVersion(number, files(), ledgerId, reached, nextFileNumber, 0, expiries);
     }
 
-    /** The version that knows its {@link #expiries}. */
+    /** Returns the next version, with an expiry index that covers all its SSTables. */
     public IndexVersion withExpiries(ExpiryIndex all) {
         return new IndexVersion(number + 1, files(), ledgerId, reached, nextFileNumber, erasuresDoneThrough, all);
     }

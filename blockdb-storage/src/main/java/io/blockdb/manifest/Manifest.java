@@ -17,10 +17,13 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: {@link #write} by one thread at a time; {@link #read} at any time.
  */
 public final class Manifest {
-    /** Name of the file. */
+    /** The name of the manifest file in the index directory. */
     public static final String FILE_NAME = "MANIFEST";
 
-    /** Name of the file while it is written. If a crash leaves it behind, it can be deleted. */
+    /**
+     * The name under which a new manifest is written before it is renamed. If a crash leaves this file behind, it can
+     * be deleted.
+     */
     public static final String TEMPORARY_NAME = FILE_NAME + ".tmp";
 
     private Manifest() {}
@@ -28,9 +31,9 @@ public final class Manifest {
     /**
      * Reads the manifest.
      *
-     * @return null if there is none
-     * @throws CorruptionException if it is damaged or truncated
-     * @throws UnsupportedFormatException if its version is not supported, or it is not a manifest
+     * @return the version in the manifest, or null if there is no manifest
+     * @throws CorruptionException if the file is corrupt or truncated
+     * @throws UnsupportedFormatException if the file's format version is not supported, or it is not a manifest
      */
     public static @Nullable IndexVersion read(FileSystem fileSystem, Path indexDirectory) throws IOException {
         Path path = indexDirectory.resolve(FILE_NAME);
@@ -42,7 +45,7 @@ public final class Manifest {
         }
     }
 
-    /** Like {@link #read}, but bypasses the system's cache if possible. */
+    /** Reads the manifest, bypassing the operating system's cache if possible. Returns null if there is none. */
     public static @Nullable IndexVersion readUncached(FileSystem fileSystem, Path indexDirectory) throws IOException {
         Path path = indexDirectory.resolve(FILE_NAME);
         if (!fileSystem.exists(path)) {
@@ -72,11 +75,11 @@ public final class Manifest {
     }
 
     /**
-     * Replaces the manifest. When this returns, the new one is durable. If it throws, either of the two may be found
-     * later, and files that only one of them names must not be deleted.
+     * Atomically replaces the manifest. When this returns, the new manifest is durable. If it throws, a later open may
+     * find the old manifest or the new one, so the files of both must be kept.
      *
-     * <p>Before the call, the named SSTables, their directory entries, and the ledger up to
-     * {@link IndexVersion#reached} must be synced. After it, files that are no longer named can be deleted.
+     * <p>Before the call, the listed SSTables, their directory entries, and the ledger up to
+     * {@link IndexVersion#reached} must be synced. After it, files that are no longer listed can be deleted.
      */
     public static void write(FileSystem fileSystem, Path indexDirectory, IndexVersion version) throws IOException {
         ByteWriter bytes = ManifestFormat.encode(version);

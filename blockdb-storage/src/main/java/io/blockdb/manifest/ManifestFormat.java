@@ -13,11 +13,11 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * The bytes of {@code index/MANIFEST}: one {@link IndexVersion}. Like the SSTables, it is derived from the ledger: if
- * it is missing or damaged, the index is rebuilt.
+ * The file format of {@code index/MANIFEST}, which stores one {@link IndexVersion}. Like the SSTables, it is derived
+ * from the ledger: if it is missing or corrupt, the index is rebuilt.
  *
  * <p>All integers are big-endian. The first 24 bytes have this form in all versions, so that an older reader can
- * distinguish a newer version from damage:
+ * distinguish a newer version from corruption:
  *
  * <pre>
  *    0        4        8       12                20       24
@@ -26,7 +26,7 @@ import java.util.zip.CRC32C;
  *   +--------+--------+-------+-----------------+--------+
  * </pre>
  *
- * <p>The file number is the number of the {@link IndexVersion}, which increases with each edit. The rest follows from
+ * <p>The file number is the number of the {@link IndexVersion}, which increases with each edit. The body follows from
  * byte 24 without gaps:
  *
  * <pre>
@@ -59,13 +59,16 @@ import java.util.zip.CRC32C;
  * <p>A reader rejects unknown versions and extra bytes. Limits: {@value #MAX_LENGTH} bytes.
  */
 final class ManifestFormat {
-    /** The file's name in messages. */
+    /** The manifest's name in error messages. */
     static final String DISPLAY_NAME = "index/" + Manifest.FILE_NAME;
 
-    /** Maximum length of the file. With about 150 bytes for each SSTable, no index reaches it. */
+    /** The maximum length of the manifest in bytes. At about 150 bytes per SSTable, no index reaches it. */
     static final int MAX_LENGTH = 1 << 30;
 
-    /** "BDBMAN", carriage return, line feed: a transfer in text mode would change it. Stored on disk, never changes. */
+    /**
+     * The magic number: "BDBMAN", carriage return, line feed. A transfer in text mode would change it. It is stored on
+     * disk, and must never change.
+     */
     private static final long MAGIC = 0x4244_424d_414e_0d0aL;
 
     private static final int VERSION = 2;
@@ -78,7 +81,7 @@ final class ManifestFormat {
 
     private ManifestFormat() {}
 
-    /** Encodes the whole file. */
+    /** Encodes a version as the complete content of a manifest file. */
     static ByteWriter encode(IndexVersion version) {
         ByteWriter out = new ByteWriter(4096);
         ExpiryIndex expiries = version.totalBytes() == 0 ? null : version.expiries();
@@ -109,16 +112,16 @@ final class ManifestFormat {
     }
 
     /**
-     * Decodes the whole file.
+     * Decodes the complete content of a manifest file.
      *
-     * @throws UnsupportedFormatException if it has an unsupported version, or is not a manifest
-     * @throws CorruptionException if it is damaged or truncated
+     * @throws UnsupportedFormatException if the file has an unsupported format version, or is not a manifest
+     * @throws CorruptionException if the file is corrupt or truncated
      */
     static IndexVersion decode(byte[] bytes) throws IOException {
         long number = decodeHeader(bytes);
         int end = bytes.length - CRC_LENGTH;
         if (end < HEADER_LENGTH) {
-            throw cut(bytes);
+            throw truncated(bytes);
         }
         int expected = new ByteReader(DISPLAY_NAME, end, bytes, end, CRC_LENGTH).i32();
         int found = bodyChecksum(number, bytes, end - HEADER_LENGTH);
@@ -134,14 +137,14 @@ final class ManifestFormat {
         return decodeBody(ByteBuffer.wrap(bytes).getInt(Long.BYTES), number, in, bytes.length);
     }
 
-    /** Checks the header and returns the file number. */
+    /** Checks the header, and returns its file number, which is the number of the {@link IndexVersion}. */
     private static long decodeHeader(byte[] bytes) throws IOException {
         ByteReader in = new ByteReader(DISPLAY_NAME, 0, bytes, 0, bytes.length);
         if (bytes.length < HEADER_LENGTH) {
-            if (beginsLikeOne(bytes)) {
-                throw cut(bytes);
+            if (beginsWithMagic(bytes)) {
+                throw truncated(bytes);
             }
-            throw notOurs();
+            throw notAManifest();
         }
         long magic = in.i64();
         int version = in.i32();
@@ -149,10 +152,10 @@ final class ManifestFormat {
         int expected = in.i32();
         int found = headerChecksum(version, number);
         if (magic != MAGIC) {
-            // The checksum is computed with the correct magic. So it is valid only for a manifest in which nothing but
-            // the magic is damaged.
+            // The checksum was computed with the correct magic. If it matches, this is a manifest in which only the
+            // magic is corrupt; otherwise it is some other file.
             if (expected != found) {
-                throw notOurs();
+                throw notAManifest();
             }
             throw new CorruptionException(
                     DISPLAY_NAME, 0, 8, "expected magic %016x, found %016x".formatted(MAGIC, magic));
@@ -170,7 +173,7 @@ final class ManifestFormat {
         return number;
     }
 
-    private static boolean beginsLikeOne(byte[] bytes) {
+    private static boolean beginsWithMagic(byte[] bytes) {
         for (int i = 0; i < Math.min(bytes.length, Long.BYTES); i++) {
             if (bytes[i] != (byte) (MAGIC >>> (56 - 8 * i))) {
                 return false;
@@ -179,12 +182,12 @@ final class ManifestFormat {
         return true;
     }
 
-    private static CorruptionException cut(byte[] bytes) {
+    private static CorruptionException truncated(byte[] bytes) {
         return new CorruptionException(
                 DISPLAY_NAME, 0, bytes.length, "the file has only " + bytes.length + " bytes (truncated?)");
     }
 
-    private static UnsupportedFormatException notOurs() {
+    private static UnsupportedFormatException notAManifest() {
         return new UnsupportedFormatException(DISPLAY_NAME + ": is not a manifest of BlockDB");
     }
 

@@ -27,9 +27,9 @@ public record SstableInfo(
         long largestSequence) {
 
     /**
-     * Checks the rules for a single file.
+     * Checks that the file number, level, sizes and ranges are valid.
      *
-     * @throws IllegalArgumentException if one is violated
+     * @throws IllegalArgumentException if one of them is not
      */
     public SstableInfo {
         require(fileNumber >= 1, fileNumber, "its number is not at least 1");
@@ -85,7 +85,7 @@ public record SstableInfo(
         return Long.hashCode(fileNumber);
     }
 
-    /** For error messages and logs; keys in hex. */
+    /** Describes the file for error messages and logs, with its keys in hex. */
     @Override
     public String toString() {
         HexFormat hex = HexFormat.of();

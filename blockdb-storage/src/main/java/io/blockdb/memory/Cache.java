@@ -8,23 +8,27 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cache whose memory belongs to a {@link CachePool}. Each cache has its own map, so equal keys of different databases
- * never meet, nor do those of a directory that was reopened.
+ * A cache that takes its memory from a shared {@link CachePool}. Each cache has its own map, so equal keys of different
+ * databases, or of a directory that was reopened, never collide.
  *
- * <p>Two limits apply: that of the cache, and that of the pool. A put never waits for memory and always adds its entry,
- * after evicting others ({@link ClockQueue}). Any entry may therefore be gone at the next call.
+ * <p>Two limits apply: that of the cache, and that of the pool. A put never waits for memory, and always adds its
+ * entry, after evicting others ({@link ClockQueue}). Any entry may therefore be gone at the next call.
  *
- * <p>Large entries are the most expensive to read again, so there are two exceptions. A cache may exceed its own limit
- * in bytes while it has at most {@value #ENTRIES_MIN} entries. And a value that is larger than a quarter of the pool is
- * charged only that quarter, and is softly referenced: the garbage collector frees it if the heap is short.
+ * <p>Large entries are the most expensive to read again, so they get two exceptions. A cache may exceed its own byte
+ * limit while it has at most {@value #ENTRIES_MIN} entries. And a value that is larger than a quarter of the pool is
+ * charged only that quarter, and is held by a soft reference, so that the garbage collector can free it under memory
+ * pressure.
  *
- * <p>Threading: any thread. Reads take no lock.
+ * <p>Threading: thread-safe. Reads take no lock.
  *
- * @param <K> the keys
- * @param <V> the values
+ * @param <K> the type of the keys
+ * @param <V> the type of the values
  */
 public sealed class Cache<K, V> implements AutoCloseable permits SortedCache {
-    /** The heap of an entry besides its value: the entry, its two nodes, a boxed key and the node of the map. */
+    /**
+     * The heap overhead of an entry in bytes, without its value: the entry, its two queue nodes, a boxed key and the
+     * map's node.
+     */
     public static final int ENTRY_BYTES = 160;
 
     private static final int ENTRIES_MIN = 8;
@@ -34,7 +38,7 @@ public sealed class Cache<K, V> implements AutoCloseable permits SortedCache {
     private final int entriesMax;
     private final ConcurrentMap<K, Entry<K, V>> map;
 
-    /** Guarded by the pool. */
+    /** This cache's entries in eviction order. Guarded by the pool's monitor. */
     private final ClockQueue entries = new ClockQueue();
 
     @GuardedBy("pool")
@@ -45,7 +49,10 @@ public sealed class Cache<K, V> implements AutoCloseable permits SortedCache {
         private final K key;
         private final @Nullable V value;
 
-        /** Holds the value if {@link #value} is null. */
+        /**
+         * The soft reference to a value that is too large to be charged in full; null if {@link #value} holds the
+         * value.
+         */
         private final @Nullable SoftReference<V> oversized;
 
         private final ClockQueue.Node inCache = new ClockQueue.Node(this);
@@ -59,12 +66,12 @@ public sealed class Cache<K, V> implements AutoCloseable permits SortedCache {
             this.oversized = bytes == this.bytes ? null : new SoftReference<>(value);
         }
 
-        /** The value, or null if the garbage collector has freed it. */
+        /** Returns the value without marking it as used, or null if the garbage collector has freed it. */
         private @Nullable V peek() {
             return oversized == null ? value : oversized.get();
         }
 
-        /** As {@link #peek}, and records the use. */
+        /** Marks the entry as used and returns its value, or null if the garbage collector has freed it. */
         @Nullable
         V read() {
             if (!referenced) {
@@ -84,7 +91,7 @@ public sealed class Cache<K, V> implements AutoCloseable permits SortedCache {
     /**
      * Creates an empty cache, which its owner must close. A {@link CacheGroup} does that for the caches of a database.
      *
-     * @param bytesMax the most that it takes of the pool, including {@link #ENTRY_BYTES} for each entry
+     * @param bytesMax the maximum that the cache takes from the pool, including {@link #ENTRY_BYTES} for each entry
      */
     public Cache(CachePool pool, long bytesMax) {
         this(pool, bytesMax, Integer.MAX_VALUE, new ConcurrentHashMap<>());
@@ -106,7 +113,7 @@ public sealed class Cache<K, V> implements AutoCloseable permits SortedCache {
     /**
      * Adds or replaces the value of a key. Does nothing after {@link #close}.
      *
-     * @param valueBytes the heap that the value keeps reachable
+     * @param valueBytes the heap bytes that the value keeps reachable
      */
     public final void put(K key, V value, long valueBytes) {
         Entry<K, V> added = new Entry<>(this, key, value, valueBytes + ENTRY_BYTES);
@@ -155,7 +162,10 @@ public sealed class Cache<K, V> implements AutoCloseable permits SortedCache {
         removeIf(value -> true);
     }
 
-    /** Returns its memory to the pool for good: a reader that is still running can add nothing. */
+    /**
+     * Evicts all entries and ignores later puts, so that a reader that is still running cannot take memory from the
+     * pool again.
+     */
     @Override
     public final void close() {
         synchronized (pool) {

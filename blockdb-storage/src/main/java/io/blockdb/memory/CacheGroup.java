@@ -6,10 +6,10 @@ import java.util.List;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Caches in the {@linkplain CachePool#PROCESS pool of the process} that are closed together, such as those of one
- * database. The group remembers each cache, so it suits only those that live as long as it does.
+ * A set of caches in the {@linkplain CachePool#PROCESS process-wide pool} that are closed together, such as those of
+ * one database. The group keeps a reference to each cache, so it is unsuitable for short-lived ones.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class CacheGroup implements AutoCloseable {
     @GuardedBy("this")
@@ -31,7 +31,7 @@ public final class CacheGroup implements AutoCloseable {
         return add(new Cache<K, V>(CachePool.PROCESS, Long.MAX_VALUE, entriesMax, new ConcurrentHashMap<>()));
     }
 
-    /** Creates a cache of ranges that takes at most this many bytes of the pool. */
+    /** Creates a {@link SortedCache} that takes at most this many bytes of the pool. */
     public <V> SortedCache<V> newSortedCache(long bytesMax) {
         return add(new SortedCache<>(CachePool.PROCESS, bytesMax));
     }
@@ -44,7 +44,10 @@ public final class CacheGroup implements AutoCloseable {
         return cache;
     }
 
-    /** Returns the memory of all its caches to the pool. */
+    /**
+     * Closes all caches of the group, which returns their memory to the pool. Caches that are created later are closed
+     * at once.
+     */
     @Override
     public synchronized void close() {
         closed = true;

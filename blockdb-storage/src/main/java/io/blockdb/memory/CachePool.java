@@ -1,16 +1,16 @@
 package io.blockdb.memory;
 
 /**
- * Memory that many {@link Cache}s share. If it is full, a new entry evicts entries of any of them, so a busy database
- * takes over the memory of idle ones.
+ * A memory budget that many {@link Cache}s share. When it is full, a new entry evicts entries from any of those caches,
+ * so a busy database takes over the memory of idle ones.
  *
- * <p>Threading: any thread. Its monitor guards every change to its caches, and is never held during I/O.
+ * <p>Threading: thread-safe. The pool's monitor guards every change to its caches, and is never held during I/O.
  */
 public final class CachePool {
     /** The pool of all databases in this JVM. */
     public static final CachePool PROCESS = new CachePool(HeapBudget.PROCESS.cachePool());
 
-    /** The entries of all caches. */
+    /** The entries of all caches of this pool, in eviction order. */
     final ClockQueue entries = new ClockQueue();
 
     final long bytesMax;
@@ -20,7 +20,7 @@ public final class CachePool {
         this.bytesMax = bytesMax;
     }
 
-    /** The bytes that its entries are charged. */
+    /** Returns the total bytes charged for the entries of all caches of this pool. */
     public synchronized long bytes() {
         return entries.bytes();
     }

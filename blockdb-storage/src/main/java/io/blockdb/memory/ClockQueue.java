@@ -4,10 +4,11 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses entries for eviction with the CLOCK (second chance) algorithm. The oldest entry is the victim, unless it was
- * read since it was queued: then it is queued again. Unlike with LRU, a read only sets a flag, and so needs no lock.
+ * Chooses entries for eviction with the CLOCK (second chance) algorithm. The oldest entry is evicted, unless it was
+ * read since it was queued, in which case it is queued again. Unlike with LRU, a read only sets a flag, and so needs no
+ * lock.
  *
- * <p>Threading: under the monitor of the {@link CachePool}.
+ * <p>Threading: callers must hold the monitor of the {@link CachePool}.
  */
 final class ClockQueue {
     /** The sentinel of a circular list. The oldest entry follows it. */
@@ -20,14 +21,17 @@ final class ClockQueue {
     abstract static class Entry {
         final long bytes;
 
-        /** Set without a lock. A lost update only evicts the entry earlier. */
+        /**
+         * The reference bit: whether the entry was read since it was queued. It is set without a lock, because a lost
+         * update only evicts the entry earlier.
+         */
         boolean referenced;
 
         Entry(long bytes) {
             this.bytes = bytes;
         }
 
-        /** Removes it from its cache and from both queues. */
+        /** Removes the entry from its cache and from both queues. */
         abstract void evict();
     }
 
@@ -37,7 +41,11 @@ final class ClockQueue {
         private Node previous = this;
         private Node next = this;
 
-        /** @param entry null for the sentinel */
+        /**
+         * Creates an unlinked node.
+         *
+         * @param entry the entry that the node stands for; null for the sentinel
+         */
         Node(@Nullable Entry entry) {
             this.entry = entry;
         }
@@ -73,7 +81,7 @@ final class ClockQueue {
 
     /** Evicts one entry. The queue must not be empty. */
     void evictOne() {
-        // At most one round, because readers may set the flags again meanwhile.
+        // Give second chances for at most one round, because readers may keep setting the flags.
         for (int left = size; left > 0 && head.next.entry().referenced; left--) {
             Node spared = head.next;
             spared.entry().referenced = false;

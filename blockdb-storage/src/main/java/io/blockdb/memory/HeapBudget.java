@@ -10,60 +10,71 @@ public record HeapBudget(long heap) {
     /** The budget of this JVM. */
     public static final HeapBudget PROCESS = new HeapBudget(Runtime.getRuntime().maxMemory());
 
-    /** What classes, batches and a compaction need in any heap. In a very small one, that is more than a third. */
+    /**
+     * The heap that classes, batches and a compaction need regardless of the caches. In a very small heap, that is more
+     * than the third which memtables and page caches would leave.
+     */
     private static final long RESERVE = 24 << 20;
 
     private static final long THIRD_MIN = 64 << 10;
 
-    /** The limit of a cache that gets no better beyond this size. */
+    /** The cap for caches that gain nothing from being larger. */
     private static final long SMALL_CACHE_MAX = 64 << 20;
 
-    /** The smallest heap in which {@link #memtables} and {@link #pageCaches} are each at least this many bytes. */
+    /**
+     * Returns the smallest heap size at which {@link #memtables} and {@link #pageCaches} are each at least this many
+     * bytes.
+     */
     public static long heapFor(long bytes) {
         return Math.max(3 * bytes, 2 * bytes + RESERVE);
     }
 
-    /** Active and immutable memtables, including those of secondary indexes. */
+    /** Returns the limit for active and immutable memtables, including those of secondary indexes. */
     public long memtables() {
         return third();
     }
 
-    /** Cached SSTable pages. */
+    /** Returns the limit for cached SSTable pages. */
     public long pageCaches() {
         return third();
     }
 
-    /** The part of {@link #pageCaches} for several databases whose user has chosen no size. */
+    /** Returns the part of {@link #pageCaches} that the databases without a configured cache size share. */
     public long defaultPageCaches() {
         return heap / 4;
     }
 
-    /** The {@link CachePool}. */
+    /** Returns the size of the process-wide {@link CachePool}. */
     public long cachePool() {
         return heap / 16;
     }
 
-    /** Decompressed chunks of ledger segments. */
+    /** Returns the limit for cached, decompressed chunks of ledger segments. */
     public long decompressedChunks() {
         return Math.min(SMALL_CACHE_MAX, heap / 32);
     }
 
-    /** Cached subtree hashes of proved tables. */
+    /** Returns the limit for cached subtree hashes of proved tables. */
     public long subtreeHashes() {
         return Math.min(SMALL_CACHE_MAX, heap / 32);
     }
 
-    /** The sorted runs of proved tables that have no file. */
+    /** Returns the limit for those sorted runs of proved tables that are only in memory. */
     public long proofRuns() {
         return heap / 32;
     }
 
-    /** Cached entries of Raft logs. The write buffers of the logs take as much direct memory. */
+    /**
+     * Returns the limit for cached entries of Raft logs. The logs' write buffers take the same amount again in direct
+     * memory.
+     */
     public long raftLogs() {
         return heap / 16;
     }
 
-    /** A third of the heap. Below 72 MB it is less, to leave the reserve, but at least an eighth. */
+    /**
+     * Returns a third of the heap. Below 72 MiB it returns less, to leave the {@link #RESERVE}, but at least an eighth.
+     */
     private long third() {
         long besideReserve = Math.max(heap / 8, (heap - RESERVE) / 2);
         return Math.max(THIRD_MIN, Math.min(heap / 3, besideReserve));

@@ -24,13 +24,16 @@ public final class SortedCache<V> extends Cache<Long, V> {
         this.sorted = sorted;
     }
 
-    /** The value with the greatest key up to this one, or null. The caller checks whether its range reaches so far. */
+    /**
+     * Returns the value with the greatest key at or below {@code key}, or null if there is none. The caller must check
+     * whether that value's range includes {@code key}.
+     */
     public @Nullable V floor(long key) {
         Map.Entry<Long, Entry<Long, V>> floor = sorted.floorEntry(key);
         return floor == null ? null : floor.getValue().read();
     }
 
-    /** The smallest cached key above this one; {@link Long#MAX_VALUE} if there is none. */
+    /** Returns the smallest cached key above {@code key}, or {@link Long#MAX_VALUE} if there is none. */
     public long keyAbove(long key) {
         Long higher = sorted.higherKey(key);
         return higher == null ? Long.MAX_VALUE : higher;

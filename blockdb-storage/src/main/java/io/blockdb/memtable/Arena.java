@@ -4,17 +4,19 @@ import java.util.Arrays;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Memory that is allocated in pieces and freed all at once, when the last reference to the arena is gone. There are two
- * kinds of slabs: {@code long[]} for nodes, because links need atomic access, which Java since version 22 does not
- * guarantee for words in a {@code byte[]}; and {@code byte[]} for values, which readers access in place.
+ * A bump allocator for one memtable. Its memory is freed all at once, when the arena is garbage-collected. There are
+ * two kinds of slabs. Nodes are in {@code long[]} slabs, because their links need atomic access, which Java since
+ * version 22 does not guarantee for words in a {@code byte[]}. Values are in {@code byte[]} slabs, which readers access
+ * in place.
  *
- * <p>A node's name is an int, {@code slab << 15 | word}, so an arena has at most 2^17 node slabs of 256 KiB, which is
- * 32 GiB. A value's name has 48 bits, {@code slab << 20 | byte}. Slabs start with 4 KiB and double up to 256 KiB. So a
- * small memtable takes little memory, and no slab is a humongous object for the G1 collector (half a region, at least
- * 512 KiB), which would take whole regions. Only a value above 64 KiB gets its own slab, with exactly its size.
+ * <p>Allocations are identified by handles. A node's handle is an int, {@code slab << 15 | word}, so an arena has at
+ * most 2^17 node slabs of 256 KiB, which is 32 GiB. A value's handle has 48 bits, {@code slab << 20 | byte}. Slabs
+ * start with 4 KiB and double up to 256 KiB. So a small memtable takes little memory, and no slab is a humongous object
+ * for the G1 collector (half a region, at least 512 KiB), which would take whole regions. Only a value above 64 KiB
+ * gets its own slab, of exactly its size.
  *
- * <p>Threading: one writer allocates. Readers may use any name that the writer published with a release and they read
- * with an acquire, because slabs and the arrays that list them are written before that.
+ * <p>Threading: one writer allocates. A reader may use any handle that the writer published with a release store and
+ * that it read with an acquire load, because the slabs and the arrays that list them are written before that.
  */
 final class Arena {
     private static final int WORD_BITS = 15;
@@ -27,7 +29,10 @@ final class Arena {
     /** The longest value that shares a slab with others, in bytes. */
     static final int MAX_SHARED_VALUE = MAX_SLAB_BYTES / 4;
 
-    /** Volatile, because the array is replaced when it is full. A slab is added before anyone knows its number. */
+    /**
+     * The node slabs, by number. Volatile, because the array is replaced when it is full. A slab is added before any
+     * handle into it is published.
+     */
     private volatile long[][] nodeSlabs = new long[8][];
 
     private int nodeSlabCount = 1;
@@ -35,7 +40,10 @@ final class Arena {
 
     private volatile byte[][] valueSlabs = new byte[8][];
     private int valueSlabCount = 1;
-    /** The slab for short values, which is not always the last one. */
+    /**
+     * The number of the slab from which short values are allocated. It is not always the last slab, because long values
+     * get their own.
+     */
     private int sharedValueSlab;
 
     private int sharedValueBytesTaken;
@@ -48,23 +56,26 @@ final class Arena {
     }
 
     /**
-     * Total size of all slabs, including unused space, and of the memory added by {@link #account}. Any thread may call
-     * this.
+     * Returns the total size of all slabs, including unused space, plus the bytes reported to {@link #account}. Any
+     * thread may call this.
      */
     long allocatedBytes() {
         return allocatedBytes.getAcquire();
     }
 
-    /** Adds memory that belongs to the entries but is not in a slab. Only the writer may call this. */
+    /**
+     * Adds to {@link #allocatedBytes} memory that belongs to the memtable but is not in a slab. Only the writer may
+     * call this.
+     */
     void account(int bytes) {
         allocatedBytes.setRelease(allocatedBytes.getPlain() + bytes);
     }
 
     /**
-     * Allocates contiguous zeroed words, at least one. Returns the name of the first, which is never 0.
+     * Allocates contiguous zeroed words, at least one. Returns the handle of the first, which is never 0.
      *
-     * @throws IllegalArgumentException if they do not fit into a slab
-     * @throws IllegalStateException if all names are used
+     * @throws IllegalArgumentException if the words do not fit into one slab
+     * @throws IllegalStateException if the arena has run out of handles
      */
     int takeWords(int words) {
         int slab = nodeSlabCount - 1;
@@ -94,17 +105,17 @@ final class Arena {
         return nodeSlabCount++;
     }
 
-    /** The slab that holds {@code node}; call this after the acquire that returned the node's name. */
+    /** Returns the slab that holds a node. Call this after the acquire load that returned the node's handle. */
     long[] slabOf(int node) {
         return nodeSlabs[node >>> WORD_BITS];
     }
 
-    /** Index of {@code node} in its slab. */
+    /** Returns the index of a node's first word in its slab. */
     static int indexOf(int node) {
         return node & WORD_MASK;
     }
 
-    /** Copies {@code value[offset, offset + length)} into the arena and returns its name. */
+    /** Copies {@code value[offset, offset + length)} into the arena and returns its handle. */
     long takeValue(byte[] value, int offset, int length) {
         if (length > MAX_SHARED_VALUE) {
             int own = addValueSlab(length);
@@ -133,12 +144,14 @@ final class Arena {
         return valueSlabCount++;
     }
 
-    /** The array that holds {@code value}; call this after the acquire that led to the value's name. */
+    /**
+     * Returns the slab that holds the value with this handle. Call this after the acquire load that led to the handle.
+     */
     byte[] arrayOf(long value) {
         return valueSlabs[(int) (value >>> OFFSET_BITS)];
     }
 
-    /** Offset of {@code value} in its array. */
+    /** Returns the offset in its slab of the value with this handle. */
     static int offsetOf(long value) {
         return (int) value & ((1 << OFFSET_BITS) - 1);
     }

@@ -8,25 +8,25 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The entries of one table, sorted by ascending key and descending sequence. Entries are never removed or changed. A
- * {@link KeyHashTable} finds the newest entry of a key, and a {@link SkipList} the place of any key.
+ * One table's entries in a memtable: a singly linked list, sorted by ascending key and descending sequence. Entries are
+ * never removed or changed. Two structures index the list: a {@link KeyHashTable} finds the newest entry of a key, and
+ * a {@link SkipList} finds the position of any key.
  *
- * <p>A node is a sequence of words in the arena. Its name is the name of its word 0:
- *
+ * <p>Each entry is a node of consecutive 64-bit words in the {@link Arena}, identified by the handle of its word 0:
  * <pre>
  *   0      first word of the key (KeyAsLongs)
- *   1      length of the value, 32 bits | name of the next node, 32 bits; 0 at the end
+ *   1      length of the value, 32 bits | handle of the next node, 32 bits; 0 at the end
  *   2      sequence
- *   3      name of the value (Arena), 48 bits | length of the key, 16 bits
+ *   3      handle of the value (Arena), 48 bits | length of the key, 16 bits
  *   4 ..   the other words of the key
  * </pre>
  *
- * <p>Threading: one writer; any number of readers, without locks. A node is complete before the link to it is published
- * with a release. Readers acquire each link that they follow. There are no links to previous nodes, because two links
- * cannot be changed atomically, and only {@code previous} would be faster.
+ * <p>Threading: one writer, and any number of lock-free readers. A node is complete before the link to it is published
+ * with a release store, and readers follow links with acquire loads. There are no backward links, because two links
+ * cannot be changed atomically, and they would only speed up {@code previous}.
  */
 final class EntryList {
-    /** No node. */
+    /** The null handle, which stands for no node. */
     static final int NONE = 0;
 
     private static final VarHandle WORDS = MethodHandles.arrayElementVarHandle(long[].class);
@@ -39,29 +39,29 @@ final class EntryList {
     private static final int TAIL_MAX = 32;
 
     private final Arena arena;
-    private final SkipList levels;
+    private final SkipList skipList;
     private final KeyHashTable newest;
-    /** The node before all entries. It has a link and no content. */
+    /** The sentinel node before all entries. It has a link and no content. */
     private final int head;
 
     private final AtomicInteger last = new AtomicInteger(NONE);
 
     /**
-     * The first of the entries at the end that the hash table lacks, or {@link #NONE}. Keys that come in their order
-     * gather there, so that the writer does not wait for a cache miss for each of them.
+     * The first node of the list's tail that is not in the hash table yet, or {@link #NONE}. Keys that arrive in
+     * ascending order are hashed in batches, so that the writer does not wait for a cache miss on each.
      */
     private final AtomicInteger tail = new AtomicInteger(NONE);
 
-    /** Used only by the writer. */
+    /** The number of entries that were appended to the unhashed {@link #tail}. Only the writer uses it. */
     private int tailLength;
 
-    /** Keeps the compiler from dropping reads that only fill the cache. */
+    /** Receives the results of prefetching reads, so that the JIT compiler cannot eliminate them. */
     @SuppressWarnings("unused")
     private long prefetched;
 
     EntryList(Arena arena) {
         this.arena = arena;
-        this.levels = new SkipList(this, arena);
+        this.skipList = new SkipList(this, arena);
         this.newest = new KeyHashTable(this, arena);
         this.head = arena.takeWords(LINK + 1);
     }
@@ -85,7 +85,7 @@ final class EntryList {
             slab[at + KEY_REST - 1 + i] = KeyAsLongs.word(key, keyOffset, keyLength, i);
         }
 
-        levels.insert(node, key, keyOffset, keyLength, sequence);
+        skipList.insert(node, key, keyOffset, keyLength, sequence);
         if (node != last.getPlain()) {
             hashTail();
             newest.put(hash(node), node);
@@ -96,12 +96,15 @@ final class EntryList {
         }
     }
 
-    /** Adds the tail to the hash table. Its slots are read first, so that their cache misses overlap. */
+    /**
+     * Adds the unhashed {@link #tail} to the hash table. All its slots are prefetched first, so that their cache misses
+     * overlap.
+     */
     private void hashTail() {
         if (tailLength == 0) {
             return;
         }
-        // One more entry may have been inserted into the tail. Adding it twice does no harm.
+        // The entry being inserted may lie inside the tail, uncounted. The caller hashes it again, which is harmless.
         int[] nodes = new int[tailLength + 1];
         int count = 0;
         for (int node = tail.getPlain(); node != NONE; node = next(node)) {
@@ -117,7 +120,7 @@ final class EntryList {
         tail.setRelease(NONE);
     }
 
-    /** As {@link KeyHashTable#hash}, for the key of a node. */
+    /** Returns the hash of a node's key, equal to {@link KeyHashTable#hash} of its bytes. */
     private int hash(int node) {
         long[] slab = arena.slabOf(node);
         int at = Arena.indexOf(node);
@@ -129,15 +132,15 @@ final class EntryList {
         return KeyHashTable.finish(hash);
     }
 
-    /** Brings what {@link #insert} needs for some keys into the processor's cache. Only the writer may call this. */
+    /** Prefetches into the CPU cache what {@link #insert} will need for these keys. Only the writer may call this. */
     void prefetch(byte[][] keys) {
-        // Keys that come in their order need no search, and join the tail.
+        // Skip keys that arrive in ascending order: they are appended without a search or a hash lookup.
         if (!isBefore(last(), keys[0], 0, keys[0].length, Long.MAX_VALUE)) {
-            prefetched = newest.prefetch(hashes(keys)) + levels.prefetch(keys);
+            prefetched = newest.prefetch(hashes(keys)) + skipList.prefetch(keys);
         }
     }
 
-    /** Marks those of some keys that have an entry. Only the writer may call this. */
+    /** Sets {@code present[i]} for each {@code keys[i]} that has an entry. Only the writer may call this. */
     void markPresent(byte[][] keys, boolean[] present) {
         int[] hashes = hashes(keys);
         prefetched = newest.prefetch(hashes);
@@ -150,11 +153,12 @@ final class EntryList {
     }
 
     EntryPrefetcher prefetcher() {
-        return new EntryPrefetcher(this, levels);
+        return new EntryPrefetcher(this, skipList);
     }
 
     /**
-     * Reads the first and the last word of a node. The caller must keep the result, or the compiler drops the reads.
+     * Prefetches a node by reading its first and last word. The caller must store the result, or the JIT compiler
+     * eliminates the reads.
      */
     long touch(int node) {
         long[] slab = arena.slabOf(node);
@@ -168,7 +172,10 @@ final class EntryList {
         return hashes;
     }
 
-    /** The node of a key with the highest sequence number, or {@link #NONE}. Any thread may call this. */
+    /**
+     * Returns the node of a key with the highest sequence, or {@link #NONE} if the key is absent. Any thread may call
+     * this.
+     */
     private int newest(byte[] key) {
         return mayBeInTail(key)
                 ? searchNewest(key)
@@ -180,7 +187,10 @@ final class EntryList {
         return unhashed != NONE && compare(unhashed, key, 0, key.length, -1) <= 0;
     }
 
-    /** As {@link #newest}, without the hash table. */
+    /**
+     * Finds the newest node of a key through the skiplist, for keys that the hash table may lack. Returns {@link #NONE}
+     * if the key is absent.
+     */
     private int searchNewest(byte[] key) {
         if (isBefore(last(), key, 0, key.length, Long.MAX_VALUE)) {
             return NONE;
@@ -189,7 +199,10 @@ final class EntryList {
         return node != NONE && hasKey(node, key, 0, key.length) ? node : NONE;
     }
 
-    /** Publishes a node between two neighbours. Each of them may be {@link #NONE}. Only the writer may call this. */
+    /**
+     * Links a node between two neighbours, which publishes it to readers. Either neighbour may be {@link #NONE}. Only
+     * the writer may call this.
+     */
     void link(int previous, int node, int next) {
         int before = previous == NONE ? head : previous;
         assert next(before) == next : "the skiplist and the list differ";
@@ -246,14 +259,15 @@ final class EntryList {
     }
 
     /**
-     * Returns the last node before (key, sequence), which may be the head, or the node that followed it during the
-     * search. Reading the link again could return an entry that was inserted in between.
+     * Searches for (key, sequence). Returns the last node before it (possibly the head) if {@code before} is true, and
+     * otherwise that node's successor as seen during the search. The caller must not read the link again, because that
+     * could return an entry that was inserted in between.
      */
     private int search(byte[] key, int length, long sequence, boolean before) {
         if (length == 0) {
             return before ? head : first();
         }
-        int near = levels.shortlyBefore(key, length, sequence);
+        int near = skipList.shortlyBefore(key, length, sequence);
         int node = near == NONE ? head : near;
         int next = next(node);
         while (next != NONE && isBefore(next, key, 0, length, sequence)) {
@@ -273,7 +287,7 @@ final class EntryList {
         return last.getAcquire();
     }
 
-    /** Length of the prefix that the keys of two nodes share. */
+    /** Returns the length in bytes of the common prefix of two nodes' keys. */
     int sharedBytes(int one, int other) {
         int shorter = Math.min(keyLength(one), keyLength(other));
         for (int i = 0; i < KeyAsLongs.count(shorter); i++) {
@@ -285,7 +299,7 @@ final class EntryList {
         return shorter;
     }
 
-    /** Four bytes of a node's key from an offset on, padded with zeros. */
+    /** Returns the four bytes at an offset of a node's key as a big-endian int, padded with zeros. */
     int fourBytes(int node, int offset) {
         int word = offset / Long.BYTES;
         int shift = offset % Long.BYTES * Byte.SIZE;
@@ -296,7 +310,7 @@ final class EntryList {
         return (int) (bytes >>> Integer.SIZE);
     }
 
-    /** The bytes in a word of a node's key; zeros after its end. */
+    /** Returns the eight bytes in the given word of a node's key, big-endian and padded with zeros. */
     private long eightBytes(int node, int word) {
         return word >= KeyAsLongs.count(keyLength(node))
                 ? 0
@@ -313,7 +327,7 @@ final class EntryList {
         long[] slab = arena.slabOf(node);
         int at = Arena.indexOf(node);
         return slab[at] == KeyAsLongs.word(key, offset, length, 0)
-                && compareRest(slab, at, key, offset, length, slab[at + SEQUENCE]) == 0;
+                && compareAfterFirstWord(slab, at, key, offset, length, slab[at + SEQUENCE]) == 0;
     }
 
     boolean haveSameKey(int one, int other) {
@@ -324,7 +338,10 @@ final class EntryList {
         return (char) arena.slabOf(node)[Arena.indexOf(node) + VALUE];
     }
 
-    /** Writes the key to the beginning of {@code target}, which must have space for complete words. */
+    /**
+     * Copies a node's key to the beginning of {@code target}, whose length must be at least that of the key, rounded up
+     * to a multiple of eight.
+     */
     void copyKey(int node, byte[] target) {
         long[] slab = arena.slabOf(node);
         int at = Arena.indexOf(node);
@@ -351,7 +368,7 @@ final class EntryList {
         return (int) (arena.slabOf(node)[Arena.indexOf(node) + LINK] >>> Integer.SIZE);
     }
 
-    /** Whether a node is before (key, sequence). */
+    /** Returns whether a node sorts before (key, sequence). */
     boolean isBefore(int node, byte[] key, int offset, int length, long sequence) {
         return compare(node, key, offset, length, sequence) < 0;
     }
@@ -361,10 +378,10 @@ final class EntryList {
         long[] slab = arena.slabOf(node);
         int at = Arena.indexOf(node);
         int order = Long.compare(slab[at], KeyAsLongs.word(key, offset, length, 0));
-        return order != 0 ? order : compareRest(slab, at, key, offset, length, sequence);
+        return order != 0 ? order : compareAfterFirstWord(slab, at, key, offset, length, sequence);
     }
 
-    private static int compareRest(long[] slab, int at, byte[] key, int offset, int length, long sequence) {
+    private static int compareAfterFirstWord(long[] slab, int at, byte[] key, int offset, int length, long sequence) {
         int nodeLength = (char) slab[at + VALUE];
         int words = KeyAsLongs.count(Math.min(nodeLength, length));
         for (int i = 1; i < words; i++) {

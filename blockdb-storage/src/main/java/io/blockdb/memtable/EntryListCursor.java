@@ -5,21 +5,21 @@ import io.blockdb.base.TableName;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cursor over one table of a memtable, which also returns entries that are inserted while it is in use. Keys are
- * copied when they are requested; values are accessed in place.
+ * A cursor over one table of a memtable. It also returns entries that are inserted while it is in use. Keys are copied
+ * on demand, and values are accessed in place.
  *
- * <p>Threading: one thread at a time; the memtable's writer may write at the same time.
+ * <p>Threading: not thread-safe, but the memtable's writer may insert concurrently.
  */
 final class EntryListCursor implements EntryCursor {
     private final Memtable memtable;
     private final TableName table;
-    /** Null until the memtable has an entry of the table. */
+    /** The table's entries; null until the cursor finds that the memtable has any. */
     private @Nullable EntryList list;
 
     private int node = EntryList.NONE;
     private byte[] key = new byte[32];
-    /** The node whose key is in {@link #key}. */
-    private int copied = EntryList.NONE;
+    /** The node whose key was last copied into {@link #key}, or {@link EntryList#NONE}. */
+    private int copiedNode = EntryList.NONE;
 
     EntryListCursor(Memtable memtable, TableName table) {
         this.memtable = memtable;
@@ -74,13 +74,13 @@ final class EntryListCursor implements EntryCursor {
     @Override
     public byte[] keyArray() {
         EntryList current = current();
-        if (copied != node) {
-            int room = KeyAsLongs.count(current.keyLength(node)) << 3;
-            if (room > key.length) {
-                key = new byte[Math.max(room, key.length * 2)];
+        if (copiedNode != node) {
+            int capacity = KeyAsLongs.count(current.keyLength(node)) << 3;
+            if (capacity > key.length) {
+                key = new byte[Math.max(capacity, key.length * 2)];
             }
             current.copyKey(node, key);
-            copied = node;
+            copiedNode = node;
         }
         return key;
     }
@@ -115,7 +115,7 @@ final class EntryListCursor implements EntryCursor {
         return current().valueLength(node);
     }
 
-    /** Leaves the cursor at no entry. It has no resources to release. */
+    /** Moves the cursor to no entry. There are no resources to release. */
     @Override
     public void close() {
         node = EntryList.NONE;

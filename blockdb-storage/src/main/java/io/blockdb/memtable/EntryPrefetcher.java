@@ -1,32 +1,35 @@
 package io.blockdb.memtable;
 
 /**
- * Brings the entries of a table into the processor's cache, just before a cursor reads them from the first to the last.
- * The entries lie in the order of their writing. So the cursor alone would wait for each entry, and then for its value.
- * The skiplist names many entries at once, and their cache misses overlap.
+ * Prefetches a table's entries into the CPU cache, just ahead of a cursor that reads them in key order, as a flush
+ * does. Entries lie in memory in insertion order, so the cursor alone would have a cache miss for each entry and
+ * another for its value. A skiplist node lists many entries at once, which lets their misses overlap.
  *
- * <p>Threading: one thread, after the last insert. It changes nothing that the cursor returns.
+ * <p>Threading: confined to one thread, after the memtable's last insert. It does not affect what the cursor returns.
  */
 public final class EntryPrefetcher {
-    /** At least this many entries are fetched together. */
+    /** The minimum number of entries that are prefetched together. */
     private static final int GROUP_MIN = 64;
 
     private static final int CACHE_LINE = 64;
 
-    /** The processor fetches the rest of a longer value by itself. */
+    /**
+     * The number of bytes that are prefetched of each value. The CPU's own prefetcher handles the remainder of a longer
+     * one.
+     */
     private static final int VALUE_BYTES_MAX = 4 * CACHE_LINE;
 
     private final EntryList list;
     private final SkipList skipList;
     private final int[] group = new int[GROUP_MIN + SkipList.WIDTH];
 
-    /** The next node of the skiplist, or 0. */
+    /** The number of the next skiplist node to prefetch, or 0 after the last. */
     private int node = SkipList.FIRST_NODE;
 
-    /** How many of the fetched entries the cursor has yet to read. */
+    /** The number of prefetched entries that the cursor has yet to read. */
     private int unread;
 
-    /** Keeps the compiler from dropping reads that only fill the cache. */
+    /** Receives the results of prefetching reads, so that the JIT compiler cannot eliminate them. */
     @SuppressWarnings("unused")
     private long prefetched;
 
@@ -35,7 +38,10 @@ public final class EntryPrefetcher {
         this.skipList = skipList;
     }
 
-    /** Call it once for each entry, before reading it. */
+    /**
+     * Advances by one entry, and prefetches the next group when the previous one is used up. Call this before the
+     * cursor reads each entry.
+     */
     public void next() {
         if (unread == 0) {
             unread = fetchGroup();

@@ -20,7 +20,10 @@ final class KeyAsLongs {
         return (length + Long.BYTES - 1) >>> 3;
     }
 
-    /** Word {@code number} of {@code key[offset, offset + length)}; the key must have bytes in that word. */
+    /**
+     * Returns word {@code number} of {@code key[offset, offset + length)}, with its top bit flipped. The key must
+     * extend into that word.
+     */
     static long word(byte[] key, int offset, int length, int number) {
         int begin = number << 3;
         int rest = length - begin;
@@ -28,7 +31,7 @@ final class KeyAsLongs {
             return (long) BIG_ENDIAN.get(key, offset + begin) ^ Long.MIN_VALUE;
         }
         if (length >= Long.BYTES) {
-            // The last eight bytes of the key, without those that belong to the previous word.
+            // Read the key's last eight bytes, and shift out those that belong to the previous word.
             long last = (long) BIG_ENDIAN.get(key, offset + length - Long.BYTES);
             return (last << ((Long.BYTES - rest) << 3)) ^ Long.MIN_VALUE;
         }

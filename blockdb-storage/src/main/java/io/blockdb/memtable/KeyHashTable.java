@@ -4,22 +4,22 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 
 /**
- * Finds the newest entry of a key by its hash. This takes one or two cache misses, while the skiplist takes several.
- * For an absent key, which every write to a write-once table looks up, it is usually one.
+ * A hash table from each key of an {@link EntryList} to its newest entry. A lookup takes one or two cache misses, while
+ * the skiplist takes several. For an absent key, which every write to a write-once table looks up, it usually takes
+ * one.
  *
- * <p>Extendible hashing (Fagin, Nievergelt, Pippenger and Strong, 1979): the top bits of the hash select a bucket from
- * a directory. A full bucket is split in two by one more bit, so there is never a long pause to move everything. Within
- * a bucket, linear probing is used:
- *
+ * <p>It uses extendible hashing (Fagin, Nievergelt, Pippenger and Strong, 1979): the top bits of the hash select a
+ * bucket from a directory. A full bucket is split in two by one more bit, so there is never a long pause for a full
+ * rehash. Each bucket uses linear probing:
  * <pre>
- *   a slot:   hash, 32 bits | name of the node, 32 bits; 0 where it is free
+ *   a slot:   hash, 32 bits | handle of the node, 32 bits; 0 where it is free
  * </pre>
  *
- * <p>It takes about 18 bytes for each key.
+ * <p>The table takes about 18 bytes per key.
  *
- * <p>Threading: one writer; any number of readers, without locks. A slot is published after its node is complete, and a
+ * <p>Threading: one writer, and any number of lock-free readers. A slot is published after its node is complete, and a
  * bucket after its content was copied. A bucket that was split is never written again, so a reader that still uses it
- * finds everything that was there when it got the bucket.
+ * finds everything that it contained when the reader obtained it.
  */
 final class KeyHashTable {
     private static final VarHandle SLOTS = MethodHandles.arrayElementVarHandle(long[].class);
@@ -34,14 +34,17 @@ final class KeyHashTable {
     private final EntryList list;
     private final Arena arena;
 
-    /** Replaced when it doubles. Its length is a power of two. Elements change only when buckets are split or grow. */
+    /**
+     * The buckets, indexed by the top bits of the hash. The length is a power of two, and the array is replaced when it
+     * doubles. An element changes only when its bucket grows or is split.
+     */
     private volatile Bucket[] directory;
 
-    /** Slots whose hashes share their first {@code depth} bits. */
+    /** An open-addressing table for the hashes that share their top {@code depth} bits. */
     private static final class Bucket {
         final long[] slots;
         final int depth;
-        /** Used only by the writer. */
+        /** The number of occupied slots. Only the writer uses it. */
         int taken;
 
         Bucket(int slots, int depth) {
@@ -50,7 +53,11 @@ final class KeyHashTable {
         }
     }
 
-    /** @param arena accounts for the memory of this table */
+    /**
+     * Creates an empty table for the nodes of a list.
+     *
+     * @param arena the arena to which this table's memory is charged
+     */
     KeyHashTable(EntryList list, Arena arena) {
         this.list = list;
         this.arena = arena;
@@ -58,7 +65,10 @@ final class KeyHashTable {
         arena.account(FIRST_SLOTS * Long.BYTES);
     }
 
-    /** The hash of a key. All of its bits are equally well distributed. */
+    /**
+     * Returns the hash of a key. All its bits are well mixed, because the top ones select the bucket and the bottom
+     * ones the slot.
+     */
     static int hash(byte[] key, int offset, int length) {
         long hash = length;
         int words = KeyAsLongs.count(length);
@@ -77,7 +87,10 @@ final class KeyHashTable {
         return (int) (hash * 0xd6e8feb86659fd93L >>> 32);
     }
 
-    /** The node of a key with the highest sequence number, or {@link EntryList#NONE}. Any thread may call this. */
+    /**
+     * Returns the node of a key with the highest sequence, or {@link EntryList#NONE} if the key is absent. Any thread
+     * may call this.
+     */
     int newest(int hash, byte[] key, int offset, int length) {
         long[] slots = bucket(directory, hash).slots;
         int mask = slots.length - 1;
@@ -92,7 +105,10 @@ final class KeyHashTable {
         }
     }
 
-    /** Reads the first slot of each of some hashes, as {@link SkipList#prefetch} does. Any thread may call this. */
+    /**
+     * Prefetches the first slot that each hash probes. The caller must store the result, or the JIT compiler eliminates
+     * the reads. Any thread may call this.
+     */
     long prefetch(int[] hashes) {
         Bucket[] buckets = directory;
         long seen = 0;
@@ -132,13 +148,13 @@ final class KeyHashTable {
         return (Bucket) BUCKETS.getAcquire(directory, index(directory, hash));
     }
 
-    /** The directory index: the top bits of the hash. */
+    /** Returns the position of a hash's bucket in the directory, which is the top bits of the hash. */
     private static int index(Bucket[] directory, int hash) {
         // Two shifts, because a single shift by 32, for a directory with one bucket, would not give 0.
         return hash >>> 1 >>> (Integer.SIZE - 1 - Integer.numberOfTrailingZeros(directory.length));
     }
 
-    /** Makes room in a full bucket. A small bucket grows. A large one is split, or grows if no hash bit is left. */
+    /** Replaces a full bucket. A small one doubles in size. A large one is split, or doubles if no hash bit is left. */
     private void enlarge(Bucket full, int hash) {
         if (full.slots.length < MAX_SLOTS || full.depth == MAX_DEPTH) {
             Bucket larger = new Bucket(2 * full.slots.length, full.depth);
@@ -154,7 +170,10 @@ final class KeyHashTable {
         }
     }
 
-    /** Distributes the slots of a bucket between two others, by the first hash bit that it did not use. */
+    /**
+     * Distributes the slots of a bucket between two new buckets, which may be the same one, by the next hash bit after
+     * the old bucket's depth.
+     */
     private static void move(Bucket from, Bucket zero, Bucket one) {
         for (long slot : from.slots) {
             if (slot == 0) {

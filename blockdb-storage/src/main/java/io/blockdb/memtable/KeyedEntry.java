@@ -2,11 +2,10 @@ package io.blockdb.memtable;
 
 import io.blockdb.base.TableName;
 
-/** An entry whose place {@link Memtable#prefetch} looks for. */
+/** An entry that is about to be inserted into a memtable, as far as {@link Memtable#prefetch} needs it. */
 public interface KeyedEntry {
-    /** The table. */
     TableName table();
 
-    /** The key. It is the same array at each call, and nobody changes it. */
+    /** Returns the key. Every call must return the same array, which must not be modified. */
     byte[] key();
 }

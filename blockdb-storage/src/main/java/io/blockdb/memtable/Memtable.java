@@ -13,29 +13,31 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The newest entries of the index, in memory, sorted by table, key (unsigned bytes) and descending sequence. A memtable
- * only grows. {@link #memoryBytes} shows when to start a new one, and the garbage collector frees it.
+ * Holds the newest entries of the index in memory, sorted by table, key (unsigned bytes) and descending sequence. A
+ * memtable only grows. Its owner starts a new one when {@link #memoryBytes} reaches the limit, and the garbage
+ * collector frees the old one after its flush.
  *
- * <p>There is one {@link EntryList} for each table. So nodes do not repeat the table's name, and the first bytes of a
- * key are enough to distinguish most keys. Index values are opaque.
+ * <p>There is one {@link EntryList} per table. So nodes do not repeat the table's name, and the first bytes of a key
+ * are enough to distinguish most keys. Values are opaque bytes.
  *
- * <p>Threading: {@link #insert} from one thread at a time (a change of thread needs a happens-before); all other
- * methods from any thread, without locks. A reader sees every entry whose insert happens-before the read.
- * {@code ConcurrentSkipListMap} (three objects for each entry, no inline keys) and an arena outside the heap were
- * rejected (docs/internals/decisions/lsm.md).
+ * <p>Threading: one thread at a time inserts, and a change of that thread needs a happens-before edge. Any thread may
+ * read, without locks. A reader sees every entry whose insert happens-before the read. {@code ConcurrentSkipListMap}
+ * (three objects per entry, no inline keys) and an off-heap arena were rejected (docs/internals/decisions/lsm.md).
  */
 public final class Memtable {
     /** The longest key, in bytes. */
     public static final int MAX_KEY_LENGTH = 64_000;
 
-    /** The entries that are prefetched together. With fewer, hardly any cache misses overlap. */
+    /** The minimum number of entries that are prefetched together. With fewer, hardly any cache misses overlap. */
     private static final int PREFETCH_MIN = 4;
 
     private static final int PREFETCH_MAX = 32;
 
     private final Arena arena = new Arena();
     private final ConcurrentHashMap<TableName, EntryList> lists = new ConcurrentHashMap<>();
-    /** Written last, so that a reader that sees the count also finds the entry. */
+    /**
+     * The number of entries. An insert increments it last, so a reader that sees the new count also finds the entry.
+     */
     private final AtomicLong entryCount = new AtomicLong();
 
     /** Creates an empty memtable. It allocates memory as it grows. */
@@ -78,11 +80,11 @@ public final class Memtable {
     }
 
     /**
-     * Makes inserting a list of entries faster. Call it before each of them. Now and then it brings what the next ones
-     * need into the processor's cache. Only the writer may call this.
+     * Speeds up inserting a list of entries. Call it before each insert: every {@value #PREFETCH_MAX} entries, it
+     * prefetches into the CPU cache what the following inserts need. Only the writer may call this.
      *
-     * @param entries in the order of their sequences, which are above all others
-     * @param next the number of the entry that is inserted next
+     * @param entries the entries in sequence order; their sequences must be above all those in the memtable
+     * @param next the position in {@code entries} of the entry that is inserted next
      */
     public void prefetch(List<? extends KeyedEntry> entries, int next) {
         int end = Math.min(entries.size(), next + PREFETCH_MAX);
@@ -104,7 +106,8 @@ public final class Memtable {
     }
 
     /**
-     * Marks those of some keys that have an entry, faster than a {@link #get} for each. Only the writer may call this.
+     * Sets {@code present[i]} for each {@code keys[i]} that has an entry in a table. This is faster than a {@link #get}
+     * per key. Only the writer may call this.
      */
     public void markPresent(TableName table, byte[][] keys, boolean[] present) {
         EntryList list = lists.get(table);
@@ -131,7 +134,10 @@ public final class Memtable {
         return new EntryListCursor(this, table);
     }
 
-    /** Makes a cursor over all entries of a table faster. The table must be one of {@link #tables}. */
+    /**
+     * Creates a prefetcher that speeds up a cursor over all entries of a table. The table must be one of
+     * {@link #tables}.
+     */
     public EntryPrefetcher prefetcher(TableName table) {
         return Objects.requireNonNull(lists.get(table)).prefetcher();
     }
@@ -144,9 +150,9 @@ public final class Memtable {
     }
 
     /**
-     * Memory used by the entries, including overhead and reserved space. {@code memtable_size_limit} limits this
-     * number. It is 0 for an empty memtable, never decreases, and grows in steps of little more than 256 KiB, unless a
-     * value is longer. Any thread may call this.
+     * Returns the bytes that the entries use, including overhead and reserved space. {@code memtable_size_limit}
+     * applies to this number. It is 0 for an empty memtable, never decreases, and grows in steps of little more than
+     * 256 KiB, unless a value is longer. Any thread may call this.
      */
     public long memoryBytes() {
         return arena.allocatedBytes();

@@ -6,10 +6,10 @@ import static io.blockdb.sstable.SstableFormat.FILTER_BLOCK_LENGTH;
 import java.util.Arrays;
 
 /**
- * Computes the blocked Bloom filter ({@link SstableFormat}): the block of a key, and its bits there. All bits of a key
- * are in one block of 64 bytes, so a lookup touches one cache line of one chunk.
+ * The blocked Bloom filter of an SSTable, as {@link SstableFormat} specifies it. All bits of a key are in one block of
+ * 64 bytes, so a lookup touches one cache line. Blocks are stored in chunks of up to 4 KiB.
  *
- * <p>Chunks are loaded and verified separately, like pages, and not all at once when the file is opened. So opening is
+ * <p>Chunks are loaded and verified on demand, like pages, and not all at once when the file is opened. So opening is
  * fast, the page cache limits the memory, and a flipped bit is detected instead of hiding a key.
  */
 final class BloomFilter {
@@ -34,17 +34,20 @@ final class BloomFilter {
         return (int) ((blocks + (long) FILTER_BLOCKS_PER_CHUNK - 1) / FILTER_BLOCKS_PER_CHUNK);
     }
 
-    /** Length of a chunk in bytes: only the last is shorter. */
+    /**
+     * Returns the length in bytes of a chunk, in a filter of this many blocks. Only the last chunk can be shorter than
+     * the others.
+     */
     static int chunkLength(int blocks, int chunk) {
         return Math.min(FILTER_BLOCKS_PER_CHUNK, blocks - chunk * FILTER_BLOCKS_PER_CHUNK) * FILTER_BLOCK_LENGTH;
     }
 
-    /** The block of a key among {@code blocks}. */
+    /** Returns the number of the block that holds a key's bits, in a filter of this many blocks. */
     static int block(long hash, int blocks) {
         return (int) (((hash >>> 32) * blocks) >>> 32);
     }
 
-    /** Sets the bits of a key in its block. */
+    /** Sets a key's bits in the chunk that contains its block. */
     static void add(byte[] chunk, int block, long hash) {
         int base = block % FILTER_BLOCKS_PER_CHUNK * FILTER_BLOCK_LENGTH;
         long bits = mix(hash);
@@ -53,7 +56,7 @@ final class BloomFilter {
         }
     }
 
-    /** Whether a key may exist. False is certain. */
+    /** Returns whether all of a key's bits are set. False means that the key is certainly absent. */
     static boolean mayContain(byte[] chunk, int block, long hash) {
         int base = block % FILTER_BLOCKS_PER_CHUNK * FILTER_BLOCK_LENGTH;
         long bits = mix(hash);
@@ -65,14 +68,17 @@ final class BloomFilter {
         return true;
     }
 
-    /** The numbers of a key's first two bits in its chunk, one in each half of the result. */
+    /** Returns the positions in its chunk of a key's first two bits, packed into the two halves of an int. */
     static int firstBits(int block, long hash) {
         int base = block % FILTER_BLOCKS_PER_CHUNK * BLOCK_BITS;
         int bits = (int) mix(hash);
         return (base + (bits & (BLOCK_BITS - 1))) | (base + ((bits >>> 9) & (BLOCK_BITS - 1))) << Character.SIZE;
     }
 
-    /** 1 if both {@link #firstBits} are set, else 0. It has no branch, so the processor need not wait for the chunk. */
+    /**
+     * Returns 1 if both {@link #firstBits} are set, and otherwise 0. It is branch-free, so the CPU can go on while the
+     * chunk is loaded.
+     */
     static int areSet(byte[] chunk, int firstBits) {
         int one = (char) firstBits;
         int other = firstBits >>> Character.SIZE;
@@ -87,8 +93,8 @@ final class BloomFilter {
     }
 
     /**
-     * Collects the hashes of a file's keys, 8 bytes each. The number of blocks depends on the number of keys, which is
-     * unknown until the end.
+     * Builds the filter of one SSTable. It buffers the hashes of all keys, 8 bytes each, because the filter's size
+     * depends on the number of keys, which is unknown until the end.
      */
     static final class Builder {
         private long[] hashes = new long[1024];

@@ -2,7 +2,10 @@ package io.blockdb.sstable;
 
 import java.io.IOException;
 
-/** Reads the bytes of a file, from its map or with positional reads. Threading: depends on the implementation. */
+/**
+ * Random access to the bytes of a file, through a memory map or with positional reads. Thread safety depends on the
+ * implementation.
+ */
 @FunctionalInterface
 interface ByteSource {
     /** Copies {@code length} bytes from {@code position} to {@code target} at {@code offset}, or throws. */

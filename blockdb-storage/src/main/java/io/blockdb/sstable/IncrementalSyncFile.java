@@ -9,26 +9,27 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 
 /**
- * A file that another thread syncs while it is written. The disk then works beside the writer, and {@link #sync} waits
- * only for the last few megabytes. Otherwise the system would keep the whole file in memory until then.
+ * A file that a background thread fsyncs every few megabytes while it is being written. The disk then works in parallel
+ * with the writer, and {@link #sync} waits only for the last few megabytes. Otherwise the operating system would keep
+ * the whole file dirty in memory until then.
  *
- * <p>The system reports a failed sync only once. So after one has failed, no other begins, and {@link #sync} throws
- * that failure.
+ * <p>The operating system reports a failed fsync only once. So after a failure no further fsync begins, and
+ * {@link #sync} throws that failure.
  *
- * <p>Threading: one thread at a time, also for {@link #sync}.
+ * <p>Threading: not thread-safe, not even {@link #sync}.
  */
 final class IncrementalSyncFile implements WritableFile {
-    /** A sync begins after this many bytes, unless the previous one still runs. */
+    /** The number of written bytes after which a background fsync begins, unless the previous one is still running. */
     static final int SYNC_BYTES = 4 << 20;
 
-    /** A thread costs far less than its sync, and none outlives its file. */
+    /** Starts a thread for each fsync. A thread costs far less than an fsync, and this way none outlives its file. */
     private static final Executor THREADS = task -> DaemonThreads.start("blockdb-sstable-sync", task);
 
     private final WritableFile file;
     private final Executor threads;
     private CompletableFuture<Void> lastSync = CompletableFuture.allOf();
 
-    /** What was written since {@link #lastSync} began. */
+    /** The number of bytes written since {@link #lastSync} began. */
     private long unsyncedBytes;
 
     IncrementalSyncFile(WritableFile file) {
@@ -59,7 +60,7 @@ final class IncrementalSyncFile implements WritableFile {
         }
     }
 
-    /** Waits even if the thread is interrupted, and throws what the sync has thrown. */
+    /** Waits uninterruptibly for the last background fsync, and rethrows its failure. */
     private void awaitLastSync() throws IOException {
         try {
             lastSync.join();
@@ -91,7 +92,10 @@ final class IncrementalSyncFile implements WritableFile {
         return file.size();
     }
 
-    /** Waits for a running sync. Its failure does not matter, because closing promises nothing about the content. */
+    /**
+     * Waits for a running fsync, and closes the file. A failure of that fsync is ignored, because closing does not
+     * promise durability.
+     */
     @Override
     public void close() throws IOException {
         lastSync.handle((done, failure) -> true).join();

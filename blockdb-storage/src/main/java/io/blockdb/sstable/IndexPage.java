@@ -6,23 +6,27 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An index page in memory. It numbers its children, finds most of them without reading its bytes, and refers directly
- * to those that are in the {@link PageCache}.
+ * An index page (an inner node of an SSTable's page tree) in memory. It has an abbreviated separator for each child, so
+ * most searches need not decode the page. It also holds direct references to the children that are in the
+ * {@link PageCache}.
  *
- * <p>Threading: as {@link SstablePage}.
+ * <p>Threading: immutable, except for the fields that the cache maintains.
  */
 final class IndexPage extends SstablePage {
 
-    /** Memory for a child: its word, the offset of its entry, and a reference. */
+    /** The heap bytes per child: its abbreviated separator, the offset of its entry, and a reference. */
     private static final int CHILD_BYTES = 20;
 
-    /** The children that are cached. Only the cache changes this array. */
+    /** Direct references to the child pages that are cached; null for the others. Only the cache changes this array. */
     final @Nullable SstablePage[] children;
 
-    /** What the separators share. The last one does not count, because at the end of a file it has a single byte. */
+    /**
+     * The common prefix of all separators except the last, which is excluded because at the end of a file it has a
+     * single byte.
+     */
     private final byte[] prefix;
 
-    /** The {@link #word} after the prefix, of each separator but the last. */
+    /** The abbreviated key ({@link #word}) after the common prefix, for each separator except the last. */
     private final long[] words;
 
     private final int[] entryOffsets;
@@ -65,7 +69,10 @@ final class IndexPage extends SstablePage {
         return words.length;
     }
 
-    /** The first child whose separator is at or after (target, sequence), or else the last child. */
+    /**
+     * Returns the position of the first child whose separator is at or after (target, sequence), or of the last child
+     * if there is none.
+     */
     int childFor(byte[] target, int length, long sequence) throws CorruptionException {
         int order = KeyBytes.compare(target, 0, Math.min(length, prefix.length), prefix, 0, prefix.length);
         if (order != 0) {
@@ -87,7 +94,7 @@ final class IndexPage extends SstablePage {
         return child;
     }
 
-    /** Where a child is in the file. */
+    /** Returns the location of a child page in the file. */
     FrameRef frameOf(int child) throws CorruptionException {
         SstablePageCursor cursor = new SstablePageCursor(false);
         cursor.reset(this);

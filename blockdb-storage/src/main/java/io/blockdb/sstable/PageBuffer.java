@@ -3,20 +3,26 @@ package io.blockdb.sstable;
 import java.util.Arrays;
 
 /**
- * Reusable memory for a page that will not be cached. New arrays are in no cache of the processor, so filling them
- * takes longer than decompressing a page.
+ * Reusable buffers for reading a page that will not be cached. A new array is not in the CPU cache, so filling one
+ * takes longer than decompressing the page.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class PageBuffer {
-    /** A longer frame gets new arrays, so that one large value does not keep its memory. */
+    /**
+     * The size of each reusable buffer. A longer frame gets new arrays, so that one large value does not keep memory
+     * allocated.
+     */
     private static final int LENGTH = 9 << 10;
 
     private final byte[] stored = new byte[LENGTH];
     private final byte[] raw = new byte[LENGTH];
     private int rawLength;
 
-    /** Zeros for a frame as it is stored. A copy from a truncated file stops early, and must then fail its checksum. */
+    /**
+     * Returns a zeroed buffer for a frame as it is stored on disk. Zeroing matters because a copy from a truncated file
+     * stops early, and stale bytes must not make the checksum pass.
+     */
     byte[] stored(int length) {
         if (length > LENGTH) {
             return new byte[length];
@@ -25,13 +31,13 @@ final class PageBuffer {
         return stored;
     }
 
-    /** Room for the content of the next frame. The previous content becomes invalid. */
+    /** Returns a buffer for the decompressed content of the next frame. The previous content becomes invalid. */
     byte[] raw(int length) {
         rawLength = length;
         return length > LENGTH ? new byte[length] : raw;
     }
 
-    /** The length of the last content. */
+    /** Returns the length in bytes that was last passed to {@link #raw}. */
     int rawLength() {
         return rawLength;
     }

@@ -4,10 +4,10 @@ import io.blockdb.base.ByteWriter;
 import java.util.Arrays;
 
 /**
- * Builds the raw bytes of pages one after the other ({@link SstableFormat}, data page and index page), and remembers
- * the last entry. The caller must add entries in order.
+ * Builds the uncompressed bytes of data or index pages, one page after the other, with prefix compression and restart
+ * points ({@link SstableFormat}). The caller must add entries in order.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class PageBuilder {
     private final int restartInterval;
@@ -78,20 +78,23 @@ final class PageBuilder {
     }
 
     /**
-     * The fill level of the page: its raw bytes without the first key, which every page needs. If the first key
-     * counted, long keys with a long common prefix would each get their own page.
+     * Returns the page's size in bytes for comparison with the target size. It excludes the first key, which every page
+     * stores in full. Otherwise long keys with a long common prefix would each get their own page.
      */
     int fill() {
         return raw.size() + 4 * restartCount + 4 - firstKeyLength;
     }
 
-    /** An upper bound for the growth of {@link #fill} by one more entry. */
+    /** Returns an upper bound for the bytes that one more entry would add to {@link #fill}. */
     int growth(int keyLength, int shared, int valueLength) {
         int written = entriesSinceRestart == restartInterval ? keyLength + 4 : keyLength - shared;
         return written + valueLength + 16;
     }
 
-    /** Key of the last entry, which is in the previous page if this one is empty. */
+    /**
+     * Returns the buffer with the key of the last entry added, even if that was to the previous page. Only
+     * {@link #lastKeyLength} bytes are valid.
+     */
     byte[] lastKey() {
         return lastKey;
     }
@@ -104,7 +107,7 @@ final class PageBuilder {
         return lastSequence;
     }
 
-    /** Ends the page. The result is valid until {@link #reset}. */
+    /** Appends the restart offsets, and returns the page's bytes, which are valid until {@link #reset}. */
     ByteWriter finish() {
         for (int i = 0; i < restartCount; i++) {
             raw.i32(restarts[i]);
@@ -112,7 +115,7 @@ final class PageBuilder {
         return raw.i32(restartCount);
     }
 
-    /** Starts the next page. The last entry is still remembered. */
+    /** Starts the next page. The last key and sequence remain available. */
     void reset() {
         raw.clear();
         restartCount = 0;

@@ -9,40 +9,46 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Caches verified and decompressed pages of all SSTables of a database, by file number and offset. The size limit
- * includes the overhead of a page.
+ * Caches verified and decompressed SSTable pages by file number and offset, like LevelDB's block cache. The size limit
+ * includes the overhead of each page.
  *
- * <p>The CLOCK algorithm decides which page to evict. A hand moves around a ring of pages, skips a page once if it was
- * read since the hand last passed it, and evicts it otherwise. Unlike LRU, a hit only writes a flag, so reads take no
- * lock. Pages that are read only once are evicted before those that are read again.
+ * <p>Eviction uses the CLOCK algorithm. A hand moves around a ring of pages, skips a page once if it was read since the
+ * hand last passed it, and evicts it otherwise. Unlike with LRU, a hit only sets a flag, so reads take no lock. Pages
+ * that are read only once are evicted before those that are read again.
  *
- * <p>A full cache {@linkplain #admits admits} only a few of the pages that it lacks. A page that is read often
- * soon gets in. Random reads of a large index then leave its filters in the cache, and make little garbage.
+ * <p>A full cache {@linkplain #admits admits} only a small fraction of the missed pages, so a page that is read often
+ * soon gets in. Random reads of a large index then do not evict its Bloom filters, and create little garbage.
  *
- * <p>The pages are distributed over segments by hash. Each segment has its own lock, hand and share of the size. Only
- * adding a page takes the lock. A page larger than a segment's share is not cached.
+ * <p>A cached page is also stored in a <i>shortcut</i>: a slot in an array of its parent page or, for a filter chunk,
+ * of its SSTable. Readers get it from there without a hash lookup, and eviction clears the slot.
  *
- * <p>Threading: any thread.
+ * <p>The pages are sharded into segments by hash. Each segment has its own lock, hand and share of the capacity.
+ * Lookups never take that lock. A page larger than a segment's share is not cached.
+ *
+ * <p>Threading: thread-safe.
  */
 public final class PageCache {
     private static final int SEGMENTS_MAX = 16;
     /** Minimum size of a segment, so that it can hold a page with a large value. */
     private static final long SEGMENT_BYTES_MIN = 4 << 20;
 
-    /** A full cache admits one of this many pages. */
+    /** A full cache admits one in this many missed pages. */
     private static final int MISSES_PER_ADMISSION = 16;
 
-    /** A segment with less free memory is full. An index page takes about this much. */
+    /** The free bytes below which a segment counts as full: about the size of an index page in memory. */
     private static final int FREE_BYTES_MIN = 12 << 10;
 
-    /** Above the file numbers of one database. */
+    /**
+     * The low bits of a cache-wide file number, which hold the SSTable's own number. The bits above them identify the
+     * database.
+     */
     private static final int FILE_NUMBER_BITS = 40;
 
     private final Segment[] segments;
     private final AtomicLong capacityBytes;
     private final Consumer<PageCache> onClose;
     private final AtomicLong databases;
-    /** Which of the databases that share the memory this is, in the upper bits. */
+    /** This database's id among those that share the cache, shifted left by {@link #FILE_NUMBER_BITS}. */
     private final long database;
 
     private final LongAdder hits = new LongAdder();
@@ -53,7 +59,11 @@ public final class PageCache {
         this(capacityBytes, closed -> {});
     }
 
-    /** @param onClose receives this cache when it is closed */
+    /**
+     * Creates an empty cache with this capacity in bytes.
+     *
+     * @param onClose receives this cache when it is closed
+     */
     PageCache(long capacityBytes, Consumer<PageCache> onClose) {
         if (capacityBytes < 0) {
             throw new IllegalArgumentException("capacity is negative: " + capacityBytes);
@@ -80,12 +90,18 @@ public final class PageCache {
         this.database = databases.incrementAndGet() << FILE_NUMBER_BITS;
     }
 
-    /** A cache for the files of another database, in the same memory. Hits and misses are counted separately. */
+    /**
+     * Returns a view of this cache for another database's files. It shares the capacity, and has its own file numbers
+     * and hit counters.
+     */
     public PageCache forAnotherDatabase() {
         return new PageCache(this);
     }
 
-    /** The number that the pages of a file have in the shared memory. */
+    /**
+     * Returns the cache-wide number of one of this database's SSTables, which is unique among all databases that share
+     * the cache.
+     */
     long numberOf(long fileNumber) {
         return database | fileNumber;
     }
@@ -100,10 +116,13 @@ public final class PageCache {
         return page;
     }
 
-    /** The page at a place in an array of shortcuts, or null. It may be cached nevertheless. */
+    /**
+     * Returns the page in a shortcut slot, and marks it as used. Returns null if the slot is empty, although the page
+     * may still be cached.
+     */
     @Nullable
     SstablePage get(@Nullable SstablePage[] shortcuts, int shortcut) {
-        // A race is harmless: the content of a page is final, and an evicted page stays valid.
+        // A race with eviction is harmless: a page's content is final, and stays valid after its eviction.
         SstablePage page = shortcuts[shortcut];
         if (page != null) {
             if (!page.read) {
@@ -115,14 +134,14 @@ public final class PageCache {
     }
 
     /**
-     * As {@link #get(Page[], int)}, the bytes of many pages; null for those that are not there. It counts the hits at
-     * the end, because the processor finishes all reads before it counts.
+     * Returns the bytes of the pages in several shortcut slots, with null for each empty slot. Hits are counted once at
+     * the end, because the counter's atomic update would keep the CPU from overlapping the reads.
      */
-    byte[][] bytesOf(@Nullable SstablePage[] shortcuts, int[] places) {
-        byte[][] bytes = new byte[places.length][];
+    byte[][] bytesOf(@Nullable SstablePage[] shortcuts, int[] slots) {
+        byte[][] bytes = new byte[slots.length][];
         int found = 0;
-        for (int i = 0; i < places.length; i++) {
-            SstablePage page = shortcuts[places[i]];
+        for (int i = 0; i < slots.length; i++) {
+            SstablePage page = shortcuts[slots[i]];
             if (page != null) {
                 if (!page.read) {
                     page.read = true;
@@ -135,14 +154,17 @@ public final class PageCache {
         return bytes;
     }
 
-    /** Whether a reader should add the missing page at an offset of a file. Otherwise it uses the page once. */
+    /**
+     * Returns whether a reader should add a missed page to the cache. If not, the reader uses the page once and
+     * discards it.
+     */
     boolean admits(long fileNumber, long offset) {
         return segment(hash(numberOf(fileNumber), offset)).admits();
     }
 
     /**
-     * Adds a page, if it fits and no other thread has added it. While it is cached, it is also at a place in an array
-     * of shortcuts, and no longer at an earlier such place.
+     * Adds a page, unless it is too large or another thread has added it. While the page is cached, it is also stored
+     * in {@code shortcuts[shortcut]}, which replaces any earlier shortcut to it.
      *
      * @return the cached page, or the given one if it was not cached
      */
@@ -151,27 +173,33 @@ public final class PageCache {
         return segment(hash).put(page, hash, shortcuts, shortcut);
     }
 
-    /** Removes the pages of a file that nobody reads any more. */
+    /** Evicts all pages of an SSTable that is no longer read. */
     public void evict(long fileNumber) {
         for (Segment segment : segments) {
             segment.evict(page -> page.fileNumber == numberOf(fileNumber));
         }
     }
 
-    /** Forgets all pages of this database. */
+    /** Evicts all pages of this database. */
     public void clear() {
         for (Segment segment : segments) {
             segment.evict(page -> page.fileNumber >> FILE_NUMBER_BITS == database >> FILE_NUMBER_BITS);
         }
     }
 
-    /** Forgets all pages of this database, and returns its share to the {@link PageCacheBudget} if it has one. */
+    /**
+     * Evicts all pages of this database, and returns the cache's share to the {@link PageCacheBudget} if it came from
+     * there.
+     */
     void close() {
         clear();
         onClose.accept(this);
     }
 
-    /** Sets the size in bytes, and evicts the pages that no longer fit. The number of segments and buckets stays. */
+    /**
+     * Sets the capacity in bytes, and evicts the pages that no longer fit. The numbers of segments and hash buckets do
+     * not change.
+     */
     void resize(long bytes) {
         if (capacityBytes.getAndSet(bytes) != bytes) {
             for (Segment segment : segments) {
@@ -215,18 +243,21 @@ public final class PageCache {
     }
 
     private static final class Segment {
-        /** Changed only under the lock. */
+        /** The segment's capacity in bytes. Changed only under the segment's lock. */
         private volatile long capacity;
 
         private final AtomicReferenceArray<@Nullable SstablePage> buckets;
 
-        /** Changed only under the lock. */
+        /** The total size of the segment's pages. Changed only under the segment's lock. */
         private final AtomicLong bytes = new AtomicLong();
 
         @GuardedBy("this")
         private @Nullable SstablePage hand;
 
-        /** How many pages asked to enter while it was full. A race can only let another page in. */
+        /**
+         * The number of missed pages that were offered while the segment was full. It is not synchronised, because a
+         * race only changes which page is admitted.
+         */
         private int candidates;
 
         Segment(long capacity) {
@@ -264,7 +295,7 @@ public final class PageCache {
         synchronized void resize(long bytesMax) {
             capacity = bytesMax;
             while (bytes() > bytesMax) {
-                makeRoom();
+                evictOne();
             }
         }
 
@@ -278,7 +309,7 @@ public final class PageCache {
         @GuardedBy("this")
         private SstablePage add(SstablePage added, int hash) {
             while (bytes() + added.memoryBytes() > capacity) {
-                makeRoom();
+                evictOne();
             }
             int bucket = bucket(hash);
             added.nextInChain = buckets.get(bucket);
@@ -288,7 +319,7 @@ public final class PageCache {
             if (at == null) {
                 hand = added;
             } else {
-                // Directly behind the hand, so that the hand reaches it last.
+                // Insert the page just before the hand in the ring, so that the hand reaches it last.
                 added.before = at.before;
                 added.behind = at;
                 at.before.behind = added;
@@ -298,7 +329,7 @@ public final class PageCache {
         }
 
         @GuardedBy("this")
-        private void makeRoom() {
+        private void evictOne() {
             SstablePage at = hand;
             if (at == null) {
                 throw new AssertionError("the cache is empty, but " + bytes + " bytes are counted");
@@ -316,7 +347,7 @@ public final class PageCache {
             if (start == null) {
                 return;
             }
-            // Go around once. The end is determined first, because removed pages leave the ring.
+            // Go around the ring once. Determine the end first, because removed pages leave the ring.
             SstablePage last = start.before;
             SstablePage at = start;
             boolean more = true;
@@ -351,8 +382,8 @@ public final class PageCache {
             }
             gone.before.behind = gone.behind;
             gone.behind.before = gone.before;
-            // A reader may keep this page for a long time. With its links it would also keep every page evicted after
-            // it.
+            // Clear the ring links. A reader may keep this page for a long time, and through them would keep every page
+            // that is evicted later.
             gone.before = gone;
             gone.behind = gone;
         }
@@ -362,7 +393,8 @@ public final class PageCache {
         }
 
         boolean admits() {
-            // The count is hashed, or a loop over some pages could always meet the same one.
+            // Hash the counter, because with a fixed period, a loop over several pages could always offer the same page
+            // for admission.
             return capacity - bytes() >= FREE_BYTES_MIN || hash(0, candidates++) % MISSES_PER_ADMISSION == 0;
         }
 

@@ -7,22 +7,26 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Divides the memory for page caches among the open databases, again whenever one is opened or closed. No cache gets
- * more than its requested size. Sizes that a user has chosen are served first, and those left at the default divide the
- * rest. If the requests of either kind do not fit, the largest are reduced to the same size (max-min fairness).
+ * Divides the process's page cache memory among the open databases, and rebalances whenever one is opened or closed. No
+ * cache gets more than its requested size. Sizes that a user has set are served first, and the caches with the default
+ * size divide the remainder. If the requests of either kind do not fit, the largest are reduced to the same size
+ * (max-min fairness).
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class PageCacheBudget {
-    /** The budget of the databases in this JVM that have no {@code Resources}. */
+    /** The page cache budget of all databases in this JVM that were opened without a {@code Resources}. */
     public static final PageCacheBudget PROCESS = new PageCacheBudget(HeapBudget.PROCESS);
 
-    /** The defaults get at least this fraction of the budget, even if the explicit sizes have taken all of it. */
+    /**
+     * The caches with the default size together get at least the budget divided by this, even if explicit sizes have
+     * taken all of it.
+     */
     private static final int DEFAULTS_FRACTION_MIN = 16;
 
     private final HeapBudget budget;
 
-    /** The smallest request comes first. */
+    /** The size requests of the open caches, smallest first. */
     @GuardedBy("this")
     private final List<Request> requests = new ArrayList<>();
 
@@ -61,7 +65,10 @@ public final class PageCacheBudget {
         grant(defaults, Math.min(available, Math.max(largest, budget.defaultPageCaches())));
     }
 
-    /** Divides bytes among requests in ascending order, and returns what is left. */
+    /**
+     * Divides bytes among requests with max-min fairness, resizes their caches, and returns the bytes left over. The
+     * requests must be sorted by ascending size.
+     */
     private static long grant(List<Request> ascending, long bytes) {
         long left = bytes;
         for (int i = 0; i < ascending.size(); i++) {

@@ -6,17 +6,17 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An SSTable of the {@link SstableCache}, shared by all its readers. Each {@link SstableCache#acquire} must be followed
- * by exactly one {@link #close}. There is one object for each file, and not for each reader, so that reads allocate
- * nothing. It cannot detect a reader that closes twice, but {@link SstableCache#readers} then shows a wrong number.
+ * A reference-counted handle on an SSTable in the {@link SstableCache}. Each {@link SstableCache#acquire} must be
+ * followed by exactly one {@link #close}. All readers of a file share one handle, so that reads allocate nothing. So a
+ * double close cannot be detected, except as a wrong count in {@link SstableCache#readers}.
  *
- * <p>States: not opened → open → closed, which is final. The closing thread holds this object's lock and first shuts
- * the count of readers. If there are readers, it reopens the count.
+ * <p>States: not opened → open → closed, which is final. A thread that wants to close the file holds this object's
+ * monitor, and first bars new readers. If there still are readers, it admits new ones again and leaves the file open.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class SharedSstable implements AutoCloseable {
-    /** Opens the file. Called once for each shared SSTable. */
+    /** Opens the file of a handle, when its first reader needs it. */
     @FunctionalInterface
     interface Opener {
         Sstable open(long fileNumber) throws IOException;
@@ -29,13 +29,17 @@ public final class SharedSstable implements AutoCloseable {
     @GuardedBy("this")
     private boolean closed;
 
-    /** Null before the first reader has opened it, and after it was closed. */
+    /** The open SSTable; null until the first reader has opened it, and after it was closed. */
     private volatile @Nullable Sstable table;
 
-    /** Logical time of the last acquire: the number of files that the cache had opened. */
+    /**
+     * The logical time of the last acquire, for LRU eviction: the number of files that the cache had opened by then.
+     */
     private volatile long lastUsed;
 
-    /** Action to run after it was closed, set by {@link SstableCache#drop}. */
+    /**
+     * The action to run once the file is closed, set by {@link SstableCache#drop}; null if the file was not dropped.
+     */
     private volatile @Nullable Runnable afterLastReader;
 
     SharedSstable(SstableCache owner, long fileNumber) {
@@ -43,7 +47,7 @@ public final class SharedSstable implements AutoCloseable {
         this.fileNumber = fileNumber;
     }
 
-    /** The SSTable. Use it only between acquire and close. */
+    /** Returns the open SSTable, which may be used only between acquiring and closing this handle. */
     public Sstable table() {
         Sstable open = table;
         if (open == null) {
@@ -52,19 +56,22 @@ public final class SharedSstable implements AutoCloseable {
         return open;
     }
 
-    /** Releases the SSTable. If the file was dropped or must be closed, its last reader closes it. */
+    /**
+     * Releases the caller's reference. The last reader also closes the file if it was dropped, or if the cache is
+     * closed or over its limit.
+     */
     @Override
     public void close() {
         readers.leave();
         owner.released(this);
     }
 
-    /** Adds a reader, unless the SSTable is closed. */
+    /** Tries to register a reader. Returns false if the handle is closed or being closed. */
     boolean retain() {
         return readers.enter();
     }
 
-    /** Opens the file if necessary, and records the use. The caller must be a reader. */
+    /** Opens the file if necessary, and records the use. The caller must have registered with {@link #retain}. */
     void ensureOpen(Opener opener, long now) throws IOException {
         if (lastUsed != now) {
             lastUsed = now;
@@ -135,7 +142,7 @@ public final class SharedSstable implements AutoCloseable {
         owner.forget(this, open != null);
     }
 
-    /** Waits until a thread that tries to close the SSTable has finished. */
+    /** Waits for a concurrent {@link #closeIfUnused} to finish, by acquiring this object's monitor. */
     synchronized void awaitClosed() {
         assert closed || !readers.isOver();
     }

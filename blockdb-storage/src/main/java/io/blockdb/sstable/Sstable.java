@@ -23,24 +23,27 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An open SSTable, for point reads, cursors and verification. All methods except {@link #verify} read through the
- * file's map, unless the {@link MapPolicy} is against it: a page is copied to the heap, verified and decompressed, and
- * never parsed in mapped memory. A page with a wrong checksum causes a {@link CorruptionException} at every access, and
- * never a missing entry. So does a malformed page with a matching checksum, as far as a read decodes it. Only
- * {@link #verify} checks that separators and filter agree with the entries.
+ * An open SSTable, for point reads, cursors and verification. All methods except {@link #verify} read through a memory
+ * map, unless the {@link MapPolicy} selects positional reads. A page is copied to the heap, verified and decompressed,
+ * and is never parsed in mapped memory. A page with a wrong checksum causes a {@link CorruptionException} at every
+ * access, and never a missing entry. So does a malformed page with a matching checksum, as far as a read decodes it.
+ * Only {@link #verify} checks that the separators and the Bloom filter agree with the entries.
  *
- * <p>Threading: any thread, without locks; each cursor is for one thread. The owner must close it after the last reader
- * has finished, which {@link SstableCache} ensures. A later read throws an {@link IllegalStateException}, unless the
- * page is cached.
+ * <p>Threading: thread-safe without locks, but each cursor is confined to one thread. The owner must close the file
+ * only after its last reader has finished, which {@link SstableCache} ensures. A later read throws an
+ * {@link IllegalStateException}, unless the page is cached.
  */
 public final class Sstable implements Closeable {
-    /** After this many sampled keys in a row have passed the filter, it is skipped until a key is missing. */
+    /**
+     * The number of sampled keys in a row that must pass the Bloom filter before gets skip it as useless. A get that
+     * finds nothing enables it again.
+     */
     private static final int PASSES_BEFORE_SKIPPING = 32;
 
-    /** One key of this many is sampled, so that threads rarely write to shared memory. */
+    /** One in this many keys is sampled for {@link #passes}, so that threads rarely write to shared memory. */
     private static final int KEYS_PER_SAMPLE = 32;
 
-    /** For the pages of point reads that the cache does not admit. */
+    /** Per-thread buffers for the pages that a point read needs and the page cache does not admit. */
     private static final ThreadLocal<PageBuffer> BUFFERS = ThreadLocal.withInitial(PageBuffer::new);
 
     private final String name;
@@ -48,13 +51,18 @@ public final class Sstable implements Closeable {
     private final PageCache cache;
     private final SstableFrameReader frames;
     private final SstableMetadata metadata;
-    /** Kept in memory, because every read starts with it. */
+    /** The root page. It stays in memory outside the page cache, because every read starts there. */
     private final SstablePage root;
 
-    /** The chunks of the filter that are cached. Only the cache changes this array. */
+    /**
+     * Direct references to the Bloom filter's chunks that are cached; null for the others. Only the cache changes this
+     * array.
+     */
     private final @Nullable SstablePage[] filter;
 
-    /** Number of sampled keys in a row that have passed the filter. A race can only falsify this hint. */
+    /**
+     * The number of sampled keys in a row that have passed the Bloom filter. It is only a hint, so races are harmless.
+     */
     private int passes;
 
     private Sstable(Path path, long fileNumber, MappedFile map, PageCache cache) throws IOException {
@@ -70,17 +78,22 @@ public final class Sstable implements Closeable {
     }
 
     /**
-     * Opens a file, reading its header, footer, properties and root page.
+     * Opens an SSTable, and reads its header, footer, properties and root page.
      *
-     * @param fileNumber the number that the file must have
-     * @throws CorruptionException if one of these is damaged, the file is truncated, or it is another SSTable
-     * @throws UnsupportedFormatException if it has an unsupported version, or is not an SSTable
+     * @param fileNumber the number that the file's header must have
+     * @throws CorruptionException if one of those parts is corrupt, the file is truncated, or it has another file
+     *     number
+     * @throws UnsupportedFormatException if the file has an unsupported version, or is not an SSTable
      */
     public static Sstable open(FileSystem fileSystem, Path path, long fileNumber, PageCache cache) throws IOException {
         return open(fileSystem, path, fileNumber, cache, null);
     }
 
-    /** @param maps null if the file is read from its map, however large the database is */
+    /**
+     * Opens an SSTable whose reads follow a policy for memory maps.
+     *
+     * @param maps the policy; null to always read through the memory map, however large the database is
+     */
     static Sstable open(FileSystem fileSystem, Path path, long fileNumber, PageCache cache, @Nullable MapPolicy maps)
             throws IOException {
         long size = fileSystem.size(path);
@@ -110,17 +123,16 @@ public final class Sstable implements Closeable {
                 throw e;
             }
         } catch (InternalError e) {
-            // See load.
+            // A fault in mapped memory arrives as an InternalError, possibly late; see the comment of load.
             throw map.damaged(e);
         }
     }
 
-    /** Summary of the file's content. */
+    /** Returns the file's size, entry count, and ranges of keys and sequences. */
     public SstableSummary summary() {
         return metadata.summary();
     }
 
-    /** The file's number. */
     public long fileNumber() {
         return metadata.summary().fileNumber();
     }
@@ -148,7 +160,10 @@ public final class Sstable implements Closeable {
         return find(page, indexKey, sequence);
     }
 
-    /** Goes on with a get from a page at a height above the data pages, without adding a page to the cache. */
+    /**
+     * Continues a get from a page at {@code height} (0 for a data page), reading the remaining pages without the page
+     * cache.
+     */
     private @Nullable IndexHit getUncached(FrameRef frame, int height, byte[] indexKey, long sequence)
             throws IOException {
         SstablePage page = readOnce(kind(height), frame, BUFFERS.get());
@@ -195,10 +210,10 @@ public final class Sstable implements Closeable {
             }
             page = child(parent, height, child);
         }
-        return 0; // the root is the only data page
+        return 0; // The root is the only data page.
     }
 
-    /** False if the filter knows that the file has no entry of an index key. */
+    /** Probes the Bloom filter for an index key. False means that the file certainly has no entry for it. */
     public boolean mayContain(byte[] indexKey) throws IOException {
         long hash = filterHash(indexKey);
         int block = BloomFilter.block(hash, metadata.filterBlocks());
@@ -209,17 +224,17 @@ public final class Sstable implements Closeable {
         return passed;
     }
 
-    /** The hash of an index key in the filters of all files. */
+    /** Returns the Bloom filter hash of an index key, which is the same for all SSTables. */
     public static long filterHash(byte[] indexKey) {
         return BloomFilter.hash(indexKey, 0, indexKey.length);
     }
 
     /**
-     * Marks the keys that pass the Bloom filter. Each step is taken for all keys before the next one, so that their
-     * cache misses overlap.
+     * Probes the Bloom filter for many keys, and sets {@code possible[i]} for each key {@code i} that passes. Each step
+     * is taken for all keys before the next step, so that their CPU cache misses overlap.
      *
      * @param hashes the {@link #filterHash} of each key
-     * @param numbers which of the keys to test
+     * @param numbers the positions in {@code hashes} of the keys to test
      */
     public void markPossible(long[] hashes, int[] numbers, boolean[] possible) throws IOException {
         int blocks = metadata.filterBlocks();
@@ -232,7 +247,7 @@ public final class Sstable implements Closeable {
             firstBits[i] = BloomFilter.firstBits(block, hash);
         }
         byte[][] chunks = cache.bytesOf(filter, chunkNumbers);
-        // This loop has the cache misses. The fewer instructions it has, the more of them the processor awaits at once.
+        // The CPU cache misses happen in this loop. The fewer instructions it has, the more of them overlap.
         byte[] passed = new byte[numbers.length];
         for (int i = 0; i < numbers.length; i++) {
             passed[i] = (byte) (chunks[i] == null ? 1 : BloomFilter.areSet(chunks[i], firstBits[i]));
@@ -247,7 +262,10 @@ public final class Sstable implements Closeable {
         }
     }
 
-    /** The chunk of the filter that has a block. It is valid until this thread reads another page. */
+    /**
+     * Returns the Bloom filter chunk that contains a filter block. The array is valid until this thread reads another
+     * page.
+     */
     private byte[] filterChunk(int block) throws IOException {
         int chunk = block / FILTER_BLOCKS_PER_CHUNK;
         SstablePage page = cache.get(filter, chunk);
@@ -263,7 +281,10 @@ public final class Sstable implements Closeable {
         }
     }
 
-    /** Limits a sequence number to the highest valid one. Separators between keys rely on that. */
+    /**
+     * Caps a sequence at the highest valid one. A search must do so, because the separators between different keys rely
+     * on it.
+     */
     static long clamp(long sequence) {
         return Math.min(sequence, MAX_SEQUENCE);
     }
@@ -282,14 +303,14 @@ public final class Sstable implements Closeable {
     }
 
     /**
-     * Reads every byte of a file, without the page cache, and closes it. Checks every checksum, that there are no gaps
-     * between frames, the order, the separators and the counts, and that the filter contains each key. Needs memory for
-     * the filter.
+     * Reads every byte of a file, bypassing the page cache, and closes it. Checks every checksum, that there are no
+     * gaps between frames, the order, the separators and the counts, and that the Bloom filter contains each key. Holds
+     * the whole filter in memory.
      *
-     * @param path names the file in messages
-     * @param sink receives the entries, including those before any damage
-     * @throws CorruptionException if it is damaged or truncated, or has another file number
-     * @throws UnsupportedFormatException if it has an unsupported version, or is not an SSTable
+     * @param path the file's path, for error messages
+     * @param sink receives the entries, including those before any corruption
+     * @throws CorruptionException if the file is corrupt or truncated, or has another file number
+     * @throws UnsupportedFormatException if the file has an unsupported version, or is not an SSTable
      */
     public static SstableSummary verify(UncachedFile file, Path path, long fileNumber, SstableSink sink)
             throws IOException {
@@ -305,35 +326,40 @@ public final class Sstable implements Closeable {
     }
 
     /**
-     * A child of an index page. It is added to the cache.
+     * Returns a child of an index page, and adds it to the page cache regardless of the admission policy.
      *
-     * @param height height of the parent above the data pages
+     * @param height the height of the parent above the data pages
      */
     SstablePage child(IndexPage parent, int height, int child) throws IOException {
         SstablePage cached = childIfAdmitted(parent, height, child);
         return cached != null ? cached : cache.put(readChild(parent, height, child), parent.children, child);
     }
 
-    /** As {@link #child}, but null if the cache neither has the page nor admits it. */
+    /**
+     * Returns a child of an index page through the page cache, or null if the cache neither has the page nor admits it.
+     */
     @Nullable
     SstablePage childIfAdmitted(IndexPage parent, int height, int child) throws IOException {
         SstablePage cached = cache.get(parent.children, child);
         if (cached == null) {
             cached = admit(kind(height - 1), parent.frameOf(child), parent.children, child);
         }
-        // The cache finds a page by its offset alone, so a wrong pointer can lead to a page of another level.
+        // The cache is keyed by file and offset only, so a corrupt pointer can find a cached page of the wrong kind.
         if (cached != null && (cached instanceof IndexPage) != (height > 1)) {
             throw parent.corrupt("child " + child + " is not a page of height " + (height - 1));
         }
         return cached;
     }
 
-    /** As {@link #child}, without the cache. */
+    /** Reads a child of an index page from the file, bypassing the page cache. */
     SstablePage readChild(IndexPage parent, int height, int child) throws IOException {
         return read(kind(height - 1), parent.frameOf(child));
     }
 
-    /** A page that has no shortcut, from the cache or added to it; null if the cache does not admit it. */
+    /**
+     * Looks up a page whose shortcut slot is empty, reads it on a miss, and stores it in that slot. Returns null if the
+     * page is not cached and the cache does not admit it.
+     */
     private @Nullable SstablePage admit(int kind, FrameRef frame, @Nullable SstablePage[] shortcuts, int shortcut)
             throws IOException {
         SstablePage page = cache.get(fileNumber(), frame.offset());
@@ -343,7 +369,10 @@ public final class Sstable implements Closeable {
         return page == null ? null : cache.put(page, shortcuts, shortcut);
     }
 
-    /** Reads a page of entries without the cache. In a buffer, it is valid until the next read into that buffer. */
+    /**
+     * Reads a data or index page for one use, bypassing the page cache. If {@code buffer} is not null, the page is
+     * valid only until the next read into that buffer.
+     */
     SstablePage readOnce(int kind, FrameRef frame, @Nullable PageBuffer buffer) throws IOException {
         byte[] raw = load(kind, frame, buffer);
         return SstablePage.withoutSamples(
@@ -364,9 +393,10 @@ public final class Sstable implements Closeable {
     }
 
     /**
-     * Reads a frame from the map. JDK 17 reports a fault in mapped memory as an {@link InternalError}, but late: at the
-     * next return from its runtime to Java code, which may be far up in the caller. Until then there is only a wrong
-     * checksum. So after a wrong checksum this method forces the error to be thrown here.
+     * Reads and verifies a frame from the memory map. JDK 17 reports a fault in mapped memory as an
+     * {@link InternalError}, but late: at the next return from its runtime to Java code, which may be far up in the
+     * caller. Until then the fault shows only as a wrong checksum. So after a wrong checksum, this method forces any
+     * pending error to be thrown here.
      */
     private byte[] load(int kind, FrameRef frame, @Nullable PageBuffer buffer) throws IOException {
         try {
@@ -377,12 +407,15 @@ public final class Sstable implements Closeable {
                 throw e;
             }
         } catch (InternalError e) {
-            // This also covers the inner catch, because the error can be thrown on the way into it.
+            // This also covers the inner catch block, because the error can be thrown on entering it.
             throw map.damaged(e);
         }
     }
 
-    /** Calls the JVM's runtime, which allocates nested arrays of this size for both interpreted and compiled code. */
+    /**
+     * Forces a call into the JVM's runtime, on whose return a pending {@link InternalError} is thrown. Both interpreted
+     * and compiled code call the runtime to allocate a nested array of this size.
+     */
     private static byte[][] enterRuntime() {
         return new byte[8][8];
     }

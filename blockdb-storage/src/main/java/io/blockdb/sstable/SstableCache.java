@@ -10,14 +10,14 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The open SSTables, by file number. The first reader opens a file. It stays open after its last reader until more than
- * {@code maxOpen} files are open. Then the least recently used file without readers is closed. Files in use are never
- * closed, so their number can exceed {@code maxOpen} temporarily.
+ * An LRU cache of open SSTables by file number, like LevelDB's table cache. The first reader opens a file. It stays
+ * open after its last reader until more than {@code maxOpen} files are open. Then the least recently used file without
+ * readers is closed. Files in use are never closed, so the number of open files can exceed {@code maxOpen} temporarily.
  *
- * <p>The time of use is counted in opened files, not in reads, so that a hit writes no shared data except the count of
- * the file's readers.
+ * <p>The LRU clock advances when a file is opened, not on each read. So a hit normally writes no shared data except the
+ * file's reader count.
  *
- * <p>Threading: any thread. A hit takes no lock; opening a file takes the lock of that file.
+ * <p>Threading: thread-safe. A hit takes no lock, and opening a file takes only that file's lock.
  */
 public final class SstableCache implements AutoCloseable {
     private final FileSystem fileSystem;
@@ -52,7 +52,10 @@ public final class SstableCache implements AutoCloseable {
         this.maps = maps;
     }
 
-    /** A cache for the SSTables in {@code directory/index}, which belong to the same database and share its memory. */
+    /**
+     * Creates a cache for the SSTables in {@code directory/index}, which belong to a secondary index of the same
+     * database. It shares this cache's page cache and policy for memory maps.
+     */
     public SstableCache forAnotherIndex(Path directory, int itsMaxOpen) {
         return new SstableCache(fileSystem, directory, pages.forAnotherDatabase(), itsMaxOpen, maps);
     }
@@ -61,7 +64,7 @@ public final class SstableCache implements AutoCloseable {
      * Returns the SSTable with a number, and opens it if necessary. The caller must release it with
      * {@link SharedSstable#close}.
      *
-     * @throws IOException as for {@link Sstable#open}
+     * @throws IOException if {@link Sstable#open} fails
      * @throws IllegalStateException if the cache is closed
      */
     public SharedSstable acquire(long fileNumber) throws IOException {
@@ -75,7 +78,8 @@ public final class SstableCache implements AutoCloseable {
             }
             if (!shared.retain()) {
                 shared.awaitClosed();
-                // The closing thread may have counted this thread as a reader, and left the file open.
+                // The closing thread may have counted this failed attempt as a reader and left the file open, so retry
+                // the close.
                 released(shared);
                 continue;
             }
@@ -114,7 +118,10 @@ public final class SstableCache implements AutoCloseable {
         }
     }
 
-    /** Called when a reader has released a file. */
+    /**
+     * Handles a reader's release of a file. If that was the last reader, closes the file when it was dropped or never
+     * opened, or when the cache is closed or over its limit.
+     */
     void released(SharedSstable shared) {
         if (shared.isDropped() || !shared.isOpen() || closed || open.get() > maxOpen) {
             closeAndFinish(shared);
@@ -131,7 +138,7 @@ public final class SstableCache implements AutoCloseable {
         }
     }
 
-    /** Called when a file was closed, before anybody can open it again. */
+    /** Removes the handle of a file that was just closed, so that the next acquire creates a new one. */
     void forget(SharedSstable shared, boolean wasOpen) {
         tables.remove(shared.fileNumber, shared);
         if (wasOpen) {
@@ -140,9 +147,9 @@ public final class SstableCache implements AutoCloseable {
     }
 
     /**
-     * Removes a file that nobody will acquire again. After its last reader has finished, its pages are evicted and the
-     * action runs, which usually deletes the file. The action runs in the thread of the last reader, or in this thread
-     * if there is none.
+     * Removes a file that will never be acquired again. After its last reader has finished, its pages are evicted and
+     * {@code afterLastReader} runs, which usually deletes the file. That happens in the thread of the last reader, or
+     * in this thread if there is none.
      */
     public void drop(long fileNumber, Runnable afterLastReader) {
         while (true) {
@@ -171,12 +178,12 @@ public final class SstableCache implements AutoCloseable {
         return open.get();
     }
 
-    /** Number of files in use, counted once for each reader. */
+    /** Returns the number of unreleased acquires, over all files. */
     public int readers() {
         return tables.values().stream().mapToInt(SharedSstable::readers).sum();
     }
 
-    /** Closes the files without readers. The last reader of each other file closes it. Closing twice is legal. */
+    /** Closes the files that have no readers. Each other file is closed by its last reader. Idempotent. */
     @Override
     public void close() {
         closed = true;

@@ -9,53 +9,70 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cursor over an SSTable, or over the entries of one table in it.
- * It remembers the path from the root to its data page. At the end
- * of a page, it moves up to the first level with a next or previous page, and down again from there.
+ * A cursor over a whole SSTable, or over one table's entries in it. It keeps the path from the root to its data page.
+ * At the end of a page, it moves up to the first index page that has a next or previous child, and down again from
+ * there.
  *
- * <p>Callers rely on the order of entries to make progress, and would loop forever on a file that violates it. So every
- * move checks that it has ended on the correct side of its start or target, and within the file's range of keys.
+ * <p>Callers rely on the order of entries to make progress, and would loop for ever on a corrupt file that violates it.
+ * So every move checks that it has ended on the correct side of its start or target, and within the file's range of
+ * keys.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class SstableCursor implements EntryCursor {
     private static final byte[] NO_KEY = {};
 
-    /** So far below zero that further steps leave the count negative. */
+    /**
+     * The value of {@link #visited} when entries are not being counted. It is so far below zero that increments leave
+     * it negative.
+     */
     private static final long UNCOUNTED = Long.MIN_VALUE;
 
     private final Sstable table;
 
-    /** The table whose keys this cursor shows without their prefix; null if it shows all index keys. */
-    private final @Nullable TableName only;
+    /**
+     * The table to which this cursor is restricted, and whose prefix it strips from keys; null if it returns all
+     * entries with full index keys.
+     */
+    private final @Nullable TableName onlyTable;
 
     private final int prefixLength;
-    /** The index pages above the data page, the lowest first, and the child that the path takes in each. */
+    /**
+     * The index pages on the path to the current data page, lowest first. {@link #children} has the position of the
+     * child that the path takes in each.
+     */
     private final IndexPage[] parents;
 
     private final int[] children;
     private final SstablePageCursor leaf = new SstablePageCursor(true);
     private boolean valid;
 
-    /** The entry from which a move to another page, or backwards, has started. Only {@link #markLength} bytes count. */
+    /**
+     * The key of the entry at which the last move to another page, or backwards, began. It is used to check the order.
+     * Only {@link #markLength} bytes are valid.
+     */
     private byte[] markKey = NO_KEY;
 
     private int markLength;
     private long markSequence;
 
     /**
-     * How many entries the cursor has visited since {@link #first}; negative if it has not passed them all in order.
+     * The number of entries visited since {@link #first}, which is checked at the end of the file; negative unless the
+     * cursor has only moved forward from the file's first entry.
      */
     private long visited = UNCOUNTED;
 
-    /** Holds the data page of a cursor over the whole file. Null for a table, whose readers may keep a value. */
+    /**
+     * The reusable buffer for data pages, in a cursor over the whole file. Null in a cursor over one table, whose
+     * callers may keep a value array after moving on.
+     */
     private final @Nullable PageBuffer buffer;
 
-    SstableCursor(Sstable table, @Nullable TableName only) {
+    SstableCursor(Sstable table, @Nullable TableName onlyTable) {
         this.table = table;
-        this.only = only;
-        this.buffer = only == null ? new PageBuffer() : null;
-        this.prefixLength = only == null ? 0 : only.indexPrefixLength();
+        this.onlyTable = onlyTable;
+        this.buffer = onlyTable == null ? new PageBuffer() : null;
+        this.prefixLength = onlyTable == null ? 0 : onlyTable.indexPrefixLength();
         this.parents = new IndexPage[table.height()];
         this.children = new int[table.height()];
         Arrays.fill(children, -1);
@@ -74,7 +91,7 @@ final class SstableCursor implements EntryCursor {
     @Override
     public boolean first() throws IOException {
         boolean found = seek(NO_KEY, Long.MAX_VALUE);
-        if (only == null) {
+        if (onlyTable == null) {
             visited = 1;
             requireEdge(table.summary().smallestKey(), found, "first");
         }
@@ -83,9 +100,9 @@ final class SstableCursor implements EntryCursor {
 
     @Override
     public boolean last() throws IOException {
-        leave();
-        if (only != null) {
-            return settle(findBefore(only.indexKeyBehindAll(), Long.MAX_VALUE));
+        invalidate();
+        if (onlyTable != null) {
+            return settle(findBefore(onlyTable.indexKeyBehindAll(), Long.MAX_VALUE));
         }
         toEnd();
         return settle(true);
@@ -93,13 +110,13 @@ final class SstableCursor implements EntryCursor {
 
     @Override
     public boolean seek(byte[] key, long sequence) throws IOException {
-        leave();
+        invalidate();
         return settle(find(indexKey(key), sequence));
     }
 
     @Override
     public boolean seekBefore(byte[] key, long sequence) throws IOException {
-        leave();
+        invalidate();
         return settle(findBefore(indexKey(key), sequence));
     }
 
@@ -115,7 +132,10 @@ final class SstableCursor implements EntryCursor {
         return leaf.shared() >= prefixLength || settle(true);
     }
 
-    /** Continues {@link #next} after the last entry of a page. */
+    /**
+     * Continues {@link #next} in the following data page. At the end of the file, checks the last key and the entry
+     * count, and returns false.
+     */
     private boolean nextInAnotherPage() throws IOException {
         mark();
         if (!nextPage()) {
@@ -133,7 +153,7 @@ final class SstableCursor implements EntryCursor {
     @Override
     public boolean previous() throws IOException {
         requireValid();
-        leave();
+        invalidate();
         mark();
         if (!leaf.previous() && !previousPage()) {
             requireEdge(table.summary().smallestKey(), true, "first");
@@ -143,13 +163,19 @@ final class SstableCursor implements EntryCursor {
         return settle(true);
     }
 
-    /** Begins a move other than {@link #next}. The cursor stays at no entry if the move fails. */
-    private void leave() {
+    /**
+     * Invalidates the cursor and its entry count, before any move except {@link #next}. So the cursor is at no entry if
+     * that move fails.
+     */
+    private void invalidate() {
         valid = false;
         visited = UNCOUNTED;
     }
 
-    /** Remembers the entry at which the page's cursor is, or was last. */
+    /**
+     * Saves the key and sequence of the current entry, or of the last one at the end of a page, for checking the order
+     * after a move.
+     */
     private void mark() {
         markLength = leaf.keyLength();
         if (markKey.length < markLength) {
@@ -159,7 +185,10 @@ final class SstableCursor implements EntryCursor {
         markSequence = leaf.sequence();
     }
 
-    /** Negative if the current entry comes before the given one, zero if they are equal, otherwise positive. */
+    /**
+     * Compares the current entry with the given one: negative if the current entry comes first, zero if they are equal,
+     * and otherwise positive.
+     */
     private int compareTo(byte[] indexKey, int length, long sequence) {
         int order = compareKeyTo(indexKey, length);
         return order != 0 ? order : Long.compare(sequence, leaf.sequence());
@@ -175,7 +204,10 @@ final class SstableCursor implements EntryCursor {
         }
     }
 
-    /** Checks that the cursor has reached an end of the file at the key that the properties state for that end. */
+    /**
+     * Throws unless the current key equals the smallest or largest key that the file's properties state. Called when
+     * the cursor reaches that end of the file.
+     */
     private void requireEdge(byte[] statedKey, boolean atEntry, String end) throws CorruptionException {
         if (!atEntry || compareKeyTo(statedKey, statedKey.length) != 0) {
             valid = false;
@@ -183,17 +215,17 @@ final class SstableCursor implements EntryCursor {
         }
     }
 
-    /** The exception for a defect in the current data page. */
+    /** Creates the exception for corruption in the current data page. */
     CorruptionException corrupt(String reason) {
         return leaf.page().corrupt(reason);
     }
 
     private byte[] indexKey(byte[] key) {
-        return only == null ? key : only.indexKey(key);
+        return onlyTable == null ? key : onlyTable.indexKey(key);
     }
 
     private boolean settle(boolean atEntry) {
-        valid = atEntry && (only == null || only.isPrefixOf(leaf.key(), 0, leaf.keyLength()));
+        valid = atEntry && (onlyTable == null || onlyTable.isPrefixOf(leaf.key(), 0, leaf.keyLength()));
         return valid;
     }
 
@@ -202,7 +234,8 @@ final class SstableCursor implements EntryCursor {
         for (int level = parents.length - 1; level >= 0; level--) {
             enter(level, parents[level].childFor(indexKey, indexKey.length, clamped));
         }
-        // A target between the page's last entry and its separator is followed by the next page's first entry.
+        // If the target lies between the page's last entry and its separator, the result is the next page's first
+        // entry.
         if (!leaf.seek(indexKey, indexKey.length, clamped) && !nextPage()) {
             return false;
         }
@@ -251,7 +284,10 @@ final class SstableCursor implements EntryCursor {
         return false;
     }
 
-    /** Moves all levels below one to their first or last entry. */
+    /**
+     * Descends from the index level {@code below} to the first or last entry of the subtree that the path has selected
+     * there.
+     */
     private void descend(int below, boolean toFirst) throws IOException {
         for (int level = below - 1; level >= 0; level--) {
             enter(level, toFirst ? 0 : parents[level].lastChild());
@@ -263,12 +299,15 @@ final class SstableCursor implements EntryCursor {
         }
     }
 
-    /** Lets the path take a child of the index page at a level. */
+    /**
+     * Points the path at a child of the index page on a level, and loads that child unless the path already leads
+     * there.
+     */
     private void enter(int level, int child) throws IOException {
         if (children[level] == child) {
             return;
         }
-        children[level] = -1; // A read that fails may have overwritten the buffer.
+        children[level] = -1; // Invalidate the position first, because a failed read may have overwritten the buffer.
         SstablePage page = level > 0 ? indexPage(level, child) : dataPage(child);
         children[level] = child;
         if (page instanceof IndexPage parent) {
@@ -280,13 +319,13 @@ final class SstableCursor implements EntryCursor {
     }
 
     private SstablePage indexPage(int level, int child) throws IOException {
-        return only == null
+        return onlyTable == null
                 ? table.readChild(parents[level], level + 1, child)
                 : table.child(parents[level], level + 1, child);
     }
 
     private SstablePage dataPage(int child) throws IOException {
-        SstablePage cached = only == null ? null : table.childIfAdmitted(parents[0], 1, child);
+        SstablePage cached = onlyTable == null ? null : table.childIfAdmitted(parents[0], 1, child);
         if (cached != null) {
             return cached;
         }

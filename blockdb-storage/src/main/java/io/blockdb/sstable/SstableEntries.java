@@ -5,16 +5,16 @@ import io.blockdb.base.EntryCursor;
 import io.blockdb.base.TableName;
 
 /**
- * Reports entries whose key or value is invalid although their page is well-formed. Only the code that interprets an
- * entry can notice that, and it knows the entry from a cursor, not from a file.
+ * Creates exceptions, with file and offset, for entries whose key or value is invalid although their page is
+ * well-formed. Only the code that interprets an entry can detect that, and it has just a cursor, not the file.
  */
 public final class SstableEntries {
     private SstableEntries() {}
 
     /**
-     * The exception for the entry at which a cursor is, with the file and the offset of its page.
+     * Creates the exception for a cursor's current entry, with its file and the offset of its page.
      *
-     * @param at any cursor of the index. An entry of a memtable is reported in the file {@code memory}
+     * @param at any cursor of the index. For an entry of a memtable, the file is given as {@code memory}
      */
     public static CorruptionException corrupt(EntryCursor at, String reason) {
         String described = "entry of sequence " + at.sequence() + ": " + reason;
@@ -23,7 +23,7 @@ public final class SstableEntries {
                 : new CorruptionException("memory", 0, 0, described);
     }
 
-    /** The table of the entry at which a cursor with complete index keys is. */
+    /** Parses the table name from a cursor's current key, which must be a full index key. */
     public static TableName table(EntryCursor at) throws CorruptionException {
         try {
             return table(at.keyArray(), at.keyOffset(), at.keyLength());
@@ -32,7 +32,10 @@ public final class SstableEntries {
         }
     }
 
-    /** The table of an index key that an {@link SstableSink} has received from the page at an offset of a file. */
+    /**
+     * Parses the table name from an index key that an {@link SstableSink} has received. The file and the page offset
+     * are for the error message.
+     */
     public static TableName table(byte[] indexKey, String file, long pageOffset) throws CorruptionException {
         try {
             return table(indexKey, 0, indexKey.length);

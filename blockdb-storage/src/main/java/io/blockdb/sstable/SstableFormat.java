@@ -5,22 +5,22 @@ import java.nio.file.Path;
 import java.util.zip.CRC32C;
 
 /**
- * The bytes of an SSTable: one immutable file that maps (index key, sequence) to an opaque index value, sorted by key
- * in unsigned bytes, and for equal keys by sequence descending. SSTables are derived from the ledger, and rebuilt if
- * they are damaged.
+ * The file format of an SSTable: an immutable file that maps (index key, sequence) to an opaque index value, sorted by
+ * key in unsigned bytes, and for equal keys by sequence descending. SSTables are derived from the ledger, and rebuilt
+ * if they are corrupt.
  *
  * <p>All integers are big-endian; {@code varint} is unsigned LEB128. The file consists of these parts, without gaps:
  *
  * <pre>
  *   header                        24 bytes
- *   frames of data and index pages, every index page right behind the last page that it points to
+ *   frames of data and index pages, every index page right after the last page that it points to
  *   frames of filter chunks       all of the same length, but the last
  *   frame of properties
  *   footer                        40 bytes
  * </pre>
  *
  * <p>Header. The first 24 bytes have this form in all versions, so that an older reader can distinguish a newer version
- * from damage.
+ * from corruption.
  *
  * <pre>
  *    0        4        8       12                20       24
@@ -50,8 +50,8 @@ import java.util.zip.CRC32C;
  *   entry := shared unshared value_length sequence key[unshared] value[value_length]      the first four are varints
  * </pre>
  *
- * {@code shared} is the exact number of bytes that the key shares with the previous key, except at a restart, where it
- * is 0. An entry of an index page represents one page below it. Its (key, sequence) is a separator, at or after the
+ * <p>{@code shared} is the exact number of bytes that the key shares with the previous key, except at a restart, where
+ * it is 0. An entry of an index page represents one page below it. Its (key, sequence) is a separator, at or after the
  * last entry of that page and before the first entry of the next; its value is {@code varint offset, varint length} of
  * that page's frame. A separator between different keys is the shortest possible one, with sequence 0. This includes
  * the last separator, which is followed by no key. The root is the page to which no other page points: an index page,
@@ -79,15 +79,20 @@ import java.util.zip.CRC32C;
  * <p>Limits: key 64,256 bytes, value 16 MiB, sequence below 2^53, file number at least 1, {@value #MAX_HEIGHT} index
  * levels.
  *
- * <p>Torn writes: a file is used only if the manifest names it, which happens after the whole file was synced. A file
- * without a footer is damaged and is never repaired.
+ * <p>Torn writes: a file is used only if the manifest lists it, which happens after the whole file was synced. A file
+ * without a footer is corrupt and is never repaired.
  *
- * <p>A reader rejects unknown kinds, compressions and versions. History: 1, the first.
+ * <p>A reader rejects unknown kinds, compressions and versions. The only version is 1.
  */
 public final class SstableFormat {
-    /** "BDBSST", carriage return, line feed: a transfer in text mode would change it. */
+    /**
+     * The magic number at the start of the file: "BDBSST", carriage return, line feed. A transfer in text mode would
+     * change it.
+     */
     static final long MAGIC = 0x4244_4253_5354_0d0aL;
-    /** "TSSBDB", line feed, carriage return: different from the first magic. */
+    /**
+     * The magic number at the end of the file: "TSSBDB", line feed, carriage return. It differs from {@link #MAGIC}.
+     */
     static final long END_MAGIC = 0x5453_5342_4442_0a0dL;
 
     static final int VERSION = 1;
@@ -101,14 +106,14 @@ public final class SstableFormat {
     /** Length of the part of a frame's head that its checksum covers. */
     static final int FRAME_CHECKED_HEAD_LENGTH = 10;
 
-    /** Kinds of frames: stored on disk, never renumbered. */
+    /** The frame kind of a data page. Frame kinds are stored on disk, and must never be renumbered. */
     static final int KIND_DATA = 1;
 
     static final int KIND_INDEX = 2;
     static final int KIND_FILTER = 3;
     static final int KIND_PROPERTIES = 4;
 
-    /** Compressions: stored on disk, never renumbered. */
+    /** The compression code of an uncompressed frame. These codes are stored on disk, and must never be renumbered. */
     static final int COMPRESSION_NONE = 0;
 
     static final int COMPRESSION_LZ4 = 1;
@@ -123,7 +128,7 @@ public final class SstableFormat {
     public static final int MAX_VALUE_LENGTH = 16 << 20;
     /** The highest sequence number. A ledger has at most 2^53 entries. */
     public static final long MAX_SEQUENCE = (1L << 53) - 1;
-    /** The longest raw page. It occurs if a page has a single large entry. */
+    /** The maximum uncompressed length of a page in bytes. Only a page with a single large entry comes close. */
     static final int MAX_RAW_LENGTH = 2 * MAX_VALUE_LENGTH;
 
     static final int MAX_HEIGHT = 32;
@@ -143,22 +148,25 @@ public final class SstableFormat {
         return "0".repeat(Math.max(0, 6 - digits.length())) + digits + SUFFIX;
     }
 
-    /** The name of a file in messages. */
+    /** Returns the name by which error messages refer to a file: the last element of its path. */
     static String displayName(Path file) {
         Path name = file.getFileName();
         return (name == null ? file : name).toString();
     }
 
-    /** The checksum of a frame, with its head in {@code head} and its stored bytes in {@code body}. */
+    /**
+     * Computes the CRC32C of a frame from its file number, its offset, its head in {@code head} and its stored bytes in
+     * {@code body}.
+     */
     static int frameChecksum(
             long fileNumber, long frameOffset, byte[] head, int headAt, byte[] body, int bodyAt, int length) {
-        byte[] place = new byte[16];
+        byte[] location = new byte[16];
         for (int i = 0; i < 8; i++) {
-            place[i] = (byte) (fileNumber >>> (56 - 8 * i));
-            place[8 + i] = (byte) (frameOffset >>> (56 - 8 * i));
+            location[i] = (byte) (fileNumber >>> (56 - 8 * i));
+            location[8 + i] = (byte) (frameOffset >>> (56 - 8 * i));
         }
         CRC32C crc = new CRC32C();
-        crc.update(place, 0, place.length);
+        crc.update(location, 0, location.length);
         crc.update(head, headAt, FRAME_CHECKED_HEAD_LENGTH);
         crc.update(body, bodyAt, length);
         return (int) crc.getValue();

@@ -18,25 +18,31 @@ import net.jpountz.lz4.LZ4SafeDecompressor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads frames of one file: copies them to the heap, verifies the checksum and decompresses them. CRC32C and LZ4 are
- * native or intrinsic code, which would crash the process on mapped memory if the file was truncated, so they only work
- * on the copy. Of LZ4's decompressors, only the safe one checks its bounds.
+ * Reads the frames of one SSTable: copies each to the heap, verifies its checksum and decompresses it. CRC32C and LZ4
+ * are native or intrinsic code, which would crash the process on the mapped memory of a truncated file, so they work
+ * only on the copy. It uses LZ4's safe decompressor, the only one that checks bounds.
  *
- * <p>Threading: any thread, if the source allows it.
+ * <p>Threading: thread-safe if the {@link ByteSource} is.
  */
 final class SstableFrameReader {
     private static final LZ4SafeDecompressor LZ4 = LZ4Factory.fastestInstance().safeDecompressor();
 
-    /** Memory for a longer frame is allocated only after the frame's own head has confirmed the length. */
+    /**
+     * The longest frame, in bytes, whose length is trusted as the referring page or footer states it. Before memory is
+     * allocated for a longer frame, its own head must confirm the length.
+     */
     private static final int UNCONFIRMED_LENGTH_MAX = 64 << 10;
 
-    /** LZ4 needs one byte for every 255 bytes of a match. */
+    /**
+     * The highest compression ratio of LZ4, which needs one byte for every 255 bytes of a match. It bounds the
+     * uncompressed length that a frame may claim.
+     */
     private static final int LZ4_RATIO_MAX = 255;
 
     private final ByteSource source;
     private final String file;
     private final long fileNumber;
-    /** Frames end at or before this offset. */
+    /** The file offset at or before which every frame must end. */
     private final long end;
 
     SstableFrameReader(ByteSource source, String file, long fileNumber, long end) {
@@ -46,13 +52,15 @@ final class SstableFrameReader {
         this.end = end;
     }
 
-    /** Returns the raw bytes of a frame, which must have this kind. */
+    /** Reads a frame, which must be of the given kind, and returns its verified and decompressed content. */
     byte[] read(int kind, FrameRef frame) throws IOException {
         return read(kind, frame, null);
     }
 
     /**
-     * As {@link #read(int, FrameRef)}. With a buffer, the raw bytes are at the beginning of an array of that buffer.
+     * Reads a frame, which must be of the given kind, and returns its verified and decompressed content. If
+     * {@code buffer} is not null, the result may be that buffer's array, in which only the first
+     * {@link PageBuffer#rawLength} bytes are valid.
      */
     byte[] read(int kind, FrameRef frame, @Nullable PageBuffer buffer) throws IOException {
         long offset = frame.offset();
@@ -93,7 +101,7 @@ final class SstableFrameReader {
                             frame,
                             "raw length is " + rawLength + ", but " + storedLength + " bytes are stored uncompressed");
                 }
-                byte[] raw = room(rawLength, buffer);
+                byte[] raw = allocate(rawLength, buffer);
                 System.arraycopy(bytes, FRAME_HEAD_LENGTH, raw, 0, rawLength);
                 yield raw;
             }
@@ -112,7 +120,7 @@ final class SstableFrameReader {
         }
     }
 
-    private static byte[] room(int rawLength, @Nullable PageBuffer buffer) {
+    private static byte[] allocate(int rawLength, @Nullable PageBuffer buffer) {
         return buffer == null ? new byte[rawLength] : buffer.raw(rawLength);
     }
 
@@ -122,7 +130,7 @@ final class SstableFrameReader {
         if (rawLength < 0 || rawLength > limit) {
             throw corrupt(frame, "raw length " + rawLength + " is over the limit of " + limit);
         }
-        byte[] raw = room(rawLength, buffer);
+        byte[] raw = allocate(rawLength, buffer);
         try {
             int length =
                     LZ4.decompress(bytes, FRAME_HEAD_LENGTH, frame.length() - FRAME_HEAD_LENGTH, raw, 0, rawLength);

@@ -11,9 +11,10 @@ import net.jpountz.lz4.LZ4Compressor;
 import net.jpountz.lz4.LZ4Factory;
 
 /**
- * Appends frames to a file with large writes, and compresses them if that saves space.
+ * Appends checksummed frames to an SSTable, and buffers them into large writes. On request it compresses a frame with
+ * LZ4, if that saves an eighth.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class SstableFrameWriter {
     private static final LZ4Compressor LZ4 = LZ4Factory.fastestInstance().fastCompressor();
@@ -32,7 +33,7 @@ final class SstableFrameWriter {
         this.fileNumber = fileNumber;
     }
 
-    /** Offset of the next byte. */
+    /** Returns the file offset of the next byte to be appended, counting the buffered bytes. */
     long offset() {
         return written + pending.size();
     }

@@ -78,11 +78,11 @@ record SstableMetadata(
     }
 
     /**
-     * Reads and checks header, footer and properties.
+     * Reads and checks the header, footer and properties of an SSTable.
      *
      * @param size length of the file in bytes
-     * @throws CorruptionException if the file is damaged or truncated, or has another file number
-     * @throws UnsupportedFormatException if it has an unsupported version, or is not an SSTable
+     * @throws CorruptionException if the file is corrupt or truncated, or has another file number
+     * @throws UnsupportedFormatException if the file has an unsupported version, or is not an SSTable
      */
     static SstableMetadata read(ByteSource source, String file, long fileNumber, long size) throws IOException {
         if (size < HEADER_LENGTH + FOOTER_LENGTH) {
@@ -199,7 +199,8 @@ record SstableMetadata(
                 fileNumber, size, entries, smallestKey, largestKey, smallestSequence, largestSequence);
         SstableMetadata metadata =
                 new SstableMetadata(summary, keys, rawBytes, root, height, filterOffset, filterBlocks, properties);
-        // This also bounds the number of filter chunks, for which a reader allocates memory, by the size of the file.
+        // Check that the filter ends at the properties. That also bounds its number of chunks, for which a reader
+        // allocates memory, by the file size.
         long filterEnd =
                 metadata.filterChunk(BloomFilter.chunks(filterBlocks) - 1).end();
         if (root.end() != filterOffset || filterOffset < HEADER_LENGTH || filterEnd != properties.offset()) {

@@ -15,16 +15,20 @@ public record SstableOptions(int pageSize, int restartInterval, int filterBitsPe
     public static final SstableOptions DEFAULT = new SstableOptions(4096, 16, 12, true);
 
     /**
-     * For level 0. A read asks the filters of all its files, so each lets only about 0.01 % of the absent keys pass.
+     * The options for level 0. A get probes the Bloom filters of all its files, so each has a false positive rate of
+     * only about 0.01 %.
      */
     private static final SstableOptions FLUSHED = new SstableOptions(4096, 16, 24, true);
 
-    /** For level 1. Its size is bounded, so a filter that lets only 0.1 % pass costs a large index little memory. */
+    /**
+     * The options for level 1. The level's size is bounded, so a Bloom filter with only 0.1 % false positives costs
+     * little memory even in a large index.
+     */
     private static final SstableOptions LEVEL_1 = new SstableOptions(4096, 16, 16, true);
 
     /**
-     * For the levels from 2 on, which are much larger than the cache. Longer pages compress better, and need fewer
-     * index pages.
+     * The options for level 2 and deeper, which are much larger than the page cache. Longer pages compress better, and
+     * need fewer index pages.
      */
     private static final SstableOptions DEEP = new SstableOptions(8192, 16, 12, true);
 
@@ -39,7 +43,7 @@ public record SstableOptions(int pageSize, int restartInterval, int filterBitsPe
         requireRange("filter bits per key", filterBitsPerKey, 4, 32);
     }
 
-    /** The options for a new file in a level of the index of keys. */
+    /** Returns the options for a new SSTable in a level of the primary index. */
     public static SstableOptions ofLevel(int level) {
         return level == 0 ? FLUSHED : level == 1 ? LEVEL_1 : DEEP;
     }

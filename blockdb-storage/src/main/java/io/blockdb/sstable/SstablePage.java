@@ -8,22 +8,21 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A raw page on the heap, verified and decompressed, with samples that speed up searches. There is a sample for one
- * entry in every {@value #BYTES_PER_SAMPLE} bytes, or for every entry if they are longer. It contains six bytes of the
- * key, after the prefix that all keys of the page share, and the entry's offset. Samples are adjacent in memory, while
- * entries are separated by their values. So a search needs two or three cache lines instead of one for each visited
- * entry.
+ * A verified and decompressed SSTable page on the heap, with an array of key samples that speeds up searches. One entry
+ * in every {@value #BYTES_PER_SAMPLE} bytes is sampled, or every entry if they are longer. A sample has the entry's
+ * offset and an abbreviated key: the six bytes after the prefix that all keys of the page share. Samples are adjacent
+ * in memory, while entries are separated by their values. So a search touches two or three cache lines, instead of one
+ * per visited entry.
  *
- * <p>The samples are computed when the page enters the cache, and are not stored on disk.
- * A page is also its own node in the lists of the {@link PageCache}, which saves an object on the way
- * to an entry.
+ * <p>The samples are computed when the page enters the cache, and are not stored on disk. A page is also its own node
+ * in the lists of the {@link PageCache}, which saves an indirection on each lookup.
  *
- * <p>Threading: immutable, except for the links, which belong to the cache.
+ * <p>Threading: immutable, except for the links that the cache maintains.
  */
 sealed class SstablePage permits IndexPage {
     private static final int BYTES_PER_SAMPLE = 64;
     private static final int COMPARED_TOGETHER = 40;
-    /** Longer pages have no samples, because the offsets of their entries do not fit. */
+    /** The longest page that gets samples, in bytes. A sample has only 16 bits for the entry's offset. */
     private static final int LENGTH_WITH_SAMPLES_MAX = 1 << 16;
 
     private static final long OFFSET_MASK = LENGTH_WITH_SAMPLES_MAX - 1;
@@ -37,16 +36,19 @@ sealed class SstablePage permits IndexPage {
     private static final VarHandle INT = MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.BIG_ENDIAN);
     private static final long[] NO_SAMPLES = {};
 
-    /** An entry has at least this many bytes: its three lengths and its sequence. */
+    /** The minimum length of an entry in bytes: one each for its three lengths and its sequence. */
     private static final int ENTRY_LENGTH_MIN = 4;
 
-    /** The file's name in messages. Empty for a filter chunk, in which every content is valid. */
+    /** The file's name for error messages. It is empty for a Bloom filter chunk, which cannot be malformed. */
     private final String file;
 
     final long fileNumber;
     final long offset;
     private final byte[] bytes;
-    /** The page is at the beginning of {@link #bytes}. Only a {@link PageBuffer} is longer. */
+    /**
+     * The page's length in bytes. It is less than the length of {@link #bytes} only if that array belongs to a
+     * {@link PageBuffer}.
+     */
     private final int length;
 
     private final int restartCount;
@@ -54,23 +56,38 @@ sealed class SstablePage permits IndexPage {
     private final int prefixLength;
     /** Whether every entry has a sample. */
     private final boolean allSampled;
-    /** The upper six bytes of a word and the entry's offset, in ascending order. */
+    /**
+     * The samples in ascending order. Each has an abbreviated key ({@link #word}) in its upper six bytes, and the
+     * entry's offset in its lower two.
+     */
     private final long[] samples;
 
-    // ---- The cache's links
+    // ---- Fields that the PageCache maintains
 
-    /** The next page in the same bucket. A removed page keeps this link, so that concurrent readers can continue. */
+    /**
+     * The next page in the same hash bucket of the cache. An evicted page keeps this link, so that concurrent lookups
+     * can continue.
+     */
     volatile @Nullable SstablePage nextInChain;
 
-    /** Whether the page was read since the hand last passed it. A race can only lose this hint. */
+    /**
+     * The CLOCK reference bit: whether the page was read since the hand last passed it. It is only a hint, so races are
+     * harmless.
+     */
     boolean read;
 
-    /** The neighbours in the ring. An unlinked page refers to itself. */
+    /**
+     * The previous page in the cache's CLOCK ring; {@link #behind} is the next one. A page outside the ring refers to
+     * itself.
+     */
     SstablePage before = this;
 
     SstablePage behind = this;
 
-    /** The array through which readers reach this page without a lookup, or null; and the place in it. */
+    /**
+     * The array through which readers reach this cached page without a hash lookup, or null. {@link #shortcut} is the
+     * page's index in it.
+     */
     @Nullable
     SstablePage @Nullable [] shortcuts;
 
@@ -112,8 +129,8 @@ sealed class SstablePage permits IndexPage {
     }
 
     /**
-     * Creates a page with entries from the frame at an offset of a file. Sampling visits every entry, and so checks the
-     * order and the restarts, on which a search by samples relies.
+     * Creates a data or index page with samples, from the content of the frame at {@code offset}. Sampling visits every
+     * entry, and so also checks the order and the restart points, on which a search by samples relies.
      */
     static SstablePage ofEntries(String file, long fileNumber, long offset, byte[] bytes) throws CorruptionException {
         SstablePage bare = withoutSamples(file, fileNumber, offset, bytes, bytes.length);
@@ -160,7 +177,10 @@ sealed class SstablePage permits IndexPage {
                 Arrays.copyOf(samples, count));
     }
 
-    /** As {@link #ofEntries}, for a page that is read only once. Samples would cost it more than they save. */
+    /**
+     * Creates a data or index page without samples. That suits a page that is read only once, where samples would cost
+     * more than they save.
+     */
     static SstablePage withoutSamples(String file, long fileNumber, long offset, byte[] bytes, int length)
             throws CorruptionException {
         int restartCount = length < Integer.BYTES ? 0 : (int) INT.get(bytes, length - Integer.BYTES);
@@ -171,15 +191,15 @@ sealed class SstablePage permits IndexPage {
         return new SstablePage(file, fileNumber, offset, bytes, length, restartCount, 0, false, NO_SAMPLES);
     }
 
-    /** Creates a page with a filter chunk from the frame at an offset of a file. */
+    /** Wraps a Bloom filter chunk, from the frame at {@code offset}, as a page that can be cached. */
     static SstablePage ofFilter(long fileNumber, long offset, byte[] bytes) {
         return new SstablePage("", fileNumber, offset, bytes, bytes.length, 0, 0, false, NO_SAMPLES);
     }
 
     /**
-     * Returns the six bytes of a key from {@code at} on, padded with zeros, in the upper part of a number. The signed
-     * order of these numbers is the unsigned order of the bytes. So if two keys are equal up to {@code at}, the one
-     * with the smaller word is smaller.
+     * Returns an abbreviated key: the six bytes of {@code key[at, end)} from {@code at} on, padded with zeros, in the
+     * upper bytes of a long. The signed order of the results is the unsigned order of the bytes. So of two keys that
+     * are equal before {@code at}, the one with the smaller result is smaller.
      */
     static long word(byte[] key, int at, int end) {
         int rest = end - at;
@@ -194,7 +214,7 @@ sealed class SstablePage permits IndexPage {
         return (word & ~OFFSET_MASK) ^ Long.MIN_VALUE;
     }
 
-    /** The exception for a defect in this page. It has the offset of the page's frame. */
+    /** Creates the exception for corruption in this page, with the file offset of the page's frame. */
     CorruptionException corrupt(String reason) {
         return new CorruptionException(file, offset, 0, reason);
     }
@@ -224,24 +244,27 @@ sealed class SstablePage permits IndexPage {
         return allSampled;
     }
 
-    /** The {@link #word} of a sample. */
+    /** Returns the abbreviated key ({@link #word}) of a sample. */
     long sampleWord(int sample) {
         return samples[sample] & ~OFFSET_MASK;
     }
 
-    /** Offset of a sample's entry. */
+    /** Returns the offset in the page of a sample's entry. */
     int sampleOffset(int sample) {
         return (int) (samples[sample] & OFFSET_MASK);
     }
 
-    /** The first sample whose word is not less than the given one, or {@link #sampleCount} if there is none. */
+    /**
+     * Returns the position of the first sample whose abbreviated key is at least {@code word}, or {@link #sampleCount}
+     * if there is none.
+     */
     int firstSampleAtOrAfter(long word) {
         return countLess(samples, word);
     }
 
     /**
-     * Number of sorted words that are less than a word. The last ones are all compared, because the processor then
-     * fetches their cache lines together.
+     * Returns how many elements of a sorted array are less than {@code word}. A binary search narrows the range, and a
+     * branch-free scan finishes it, because the CPU then fetches the remaining cache lines in parallel.
      */
     static int countLess(long[] words, long word) {
         int low = 0;
@@ -261,7 +284,10 @@ sealed class SstablePage permits IndexPage {
         return count;
     }
 
-    /** -1 if a word is less than another, otherwise 0. Their lowest bits do not count. */
+    /**
+     * Returns -1 if {@code word} is less than {@code other}, and otherwise 0, without a branch. The lowest bit of each
+     * is ignored, to avoid overflow.
+     */
     private static int lessMask(long word, long other) {
         return (int) (((word >> 1) - (other >> 1)) >> (Long.SIZE - 1));
     }

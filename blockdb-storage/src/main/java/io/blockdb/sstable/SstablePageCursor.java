@@ -8,25 +8,31 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 
 /**
- * Searches and iterates over the entries of one raw page ({@link SstableFormat}, data page and index page) without
- * allocations. It compares keys in place in the page's bytes. Only a cursor created with {@code keys} assembles
- * complete keys, in a reusable buffer.
+ * Searches and iterates over the entries of one decompressed data or index page ({@link SstableFormat}), without
+ * allocating. It compares the prefix-compressed keys in place. Only a cursor that was created to do so assembles full
+ * keys, in a reusable buffer.
  *
  * <p>A matching checksum does not prove that a page is well-formed: it may have been computed over bytes that were
- * already wrong. So the cursor checks the bounds of each entry that it decodes, and a cursor with keys checks their
- * order at each step. It does not check the entries that a search skips; {@link SstableVerifier} does.
+ * already wrong. So the cursor checks the bounds of each entry that it decodes, and a cursor that assembles keys checks
+ * their order at each step. It does not check the entries that a search skips; {@link SstableVerifier} does.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class SstablePageCursor {
     private static final VarHandle INT = MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.BIG_ENDIAN);
     private static final VarHandle LONG_FROM_LOW =
             MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
-    /** The top bit of each byte, which means in a variable-length number that more bytes follow. */
+    /** The continuation bits of eight varint bytes: the top bit of each. */
     private static final long MORE_BITS = 0x8080_8080_8080_8080L;
-    /** The same for three adjacent one-byte lengths, read together with the next byte. */
+    /**
+     * The continuation bits of an entry's first three bytes, read as a big-endian int. If none is set, each of its
+     * three lengths has one byte.
+     */
     private static final int LENGTHS_MORE_BITS = 0x8080_8000;
-    /** If more samples than this are equal, the search uses the restarts instead. */
+    /**
+     * The maximum number of samples that may tie with the target. With more, the search uses the restart points
+     * instead.
+     */
     private static final int EQUAL_SAMPLES_MAX = 4;
 
     private static final int LENGTH_BYTES_MAX = 4;
@@ -35,17 +41,17 @@ final class SstablePageCursor {
     private static final byte[] NO_BYTES = new byte[0];
     private static final SstablePage NO_PAGE = SstablePage.ofFilter(0, 0, NO_BYTES);
 
-    private final boolean keys;
+    private final boolean assemblesKeys;
 
     private SstablePage page = NO_PAGE;
     /** The bytes of {@link #page}. */
     private byte[] bytes = NO_BYTES;
-    /** End of the entries and start of the restart offsets. */
+    /** The offset in the page at which the entries end and the restart offsets begin. */
     private int entriesEnd;
 
     private int restartCount;
 
-    /** Start of the current entry, -1 if there is none; {@link #nextAt} is its end. */
+    /** The offset in the page of the current entry, or -1 if there is none. {@link #nextAt} is its end. */
     private int entryAt = -1;
 
     private int nextAt;
@@ -61,19 +67,26 @@ final class SstablePageCursor {
 
     private boolean exact;
 
-    /** During a search: number of bytes that the key before the next entry shares with the target. */
+    /** During a search, the length of the common prefix of the target and the key before {@link #nextAt}. */
     private int match;
 
-    /** Position of the decoder. It is a field, so that a method can return a number and move past it. */
+    /**
+     * The offset of the next varint to decode. It is a field so that a method can both return a number and advance past
+     * it.
+     */
     private int position;
 
-    /** Creates a cursor without a page. */
-    SstablePageCursor(boolean keys) {
-        this.keys = keys;
-        this.key = keys ? new byte[64] : NO_BYTES;
+    /**
+     * Creates a cursor without a page.
+     *
+     * @param assemblesKeys whether the cursor reconstructs full keys, which {@link #key} needs
+     */
+    SstablePageCursor(boolean assemblesKeys) {
+        this.assemblesKeys = assemblesKeys;
+        this.key = assemblesKeys ? new byte[64] : NO_BYTES;
     }
 
-    /** Moves to a page, at no entry. */
+    /** Switches the cursor to another page, where it is at no entry. */
     void reset(SstablePage newPage) {
         page = newPage;
         bytes = newPage.bytes();
@@ -125,7 +138,10 @@ final class SstablePageCursor {
         return true;
     }
 
-    /** Moves to the last entry that begins at or before {@code limit}, starting at such a restart. */
+    /**
+     * Moves to the last entry that begins at or before the offset {@code limit}, by scanning from the restart point
+     * with the number {@code fromRestart}.
+     */
     private void walk(int fromRestart, int limit) throws CorruptionException {
         startAt(restartAt(fromRestart));
         while (nextAt <= limit) {
@@ -133,23 +149,23 @@ final class SstablePageCursor {
         }
     }
 
-    /** Moves to the entry of a restart. */
+    /** Moves to the entry at an offset, which must be a restart point. */
     private void startAt(int offset) throws CorruptionException {
         entryAt = offset;
         decodeRestart(offset);
-        if (keys) {
+        if (assemblesKeys) {
             assembleKey();
         }
     }
 
-    /** Moves from an entry to the next one. */
+    /** Moves to the next entry, which must exist. */
     private void step() throws CorruptionException {
         int previousSequenceAt = sequenceAt;
         int previousSequenceEnd = unsharedAt;
         entryAt = nextAt;
         decode(entryAt);
-        if (keys) {
-            // Usually the first byte that the keys do not share shows their order.
+        if (assemblesKeys) {
+            // The first differing byte usually proves the order. Do the full check only if it does not.
             if (shared >= keyLength || unshared == 0 || (bytes[unsharedAt] & 0xff) <= (key[shared] & 0xff)) {
                 requireAfterPrevious(sequence(previousSequenceAt, previousSequenceEnd));
             }
@@ -157,7 +173,7 @@ final class SstablePageCursor {
         }
     }
 
-    /** Checks the decoded entry against the previous one, whose key is still in the buffer. */
+    /** Throws unless the entry just decoded sorts after the previous one, whose key is still in the buffer. */
     private void requireAfterPrevious(long previousSequence) throws CorruptionException {
         if (shared > 0 && shared != keyLength) {
             throw corruptEntry(
@@ -184,12 +200,12 @@ final class SstablePageCursor {
      */
     boolean seek(byte[] target, int length, long targetSequence) throws CorruptionException {
         exact = false;
-        if (!approach(target, length, targetSequence) || !scan(target, length, targetSequence)) {
+        if (!chooseScanStart(target, length, targetSequence) || !scan(target, length, targetSequence)) {
             entryAt = -1;
             return false;
         }
-        if (keys) {
-            // The bytes that the key shares with the previous key are also in the target.
+        if (assemblesKeys) {
+            // The scan assembled no keys, so take the shared prefix from the target, which has the same bytes there.
             keyLength = shared + unshared;
             if (key.length < keyLength) {
                 key = new byte[keyLength + (keyLength >> 1)];
@@ -201,11 +217,12 @@ final class SstablePageCursor {
     }
 
     /**
-     * Chooses the start of the scan: sets {@link #nextAt} after an entry that is before the target, or to a restart.
+     * Uses the samples or restart points to choose where the linear scan begins. Sets {@link #nextAt} to a restart
+     * point, or to the end of an entry that is before the target.
      *
      * @return false if all keys of the page are less than the target
      */
-    private boolean approach(byte[] target, int length, long targetSequence) throws CorruptionException {
+    private boolean chooseScanStart(byte[] target, int length, long targetSequence) throws CorruptionException {
         match = 0;
         nextAt = 0;
         int prefixLength = page.prefixLength();
@@ -214,7 +231,8 @@ final class SstablePageCursor {
             int common = KeyBytes.shared(bytes, unsharedAt, target, 0, Math.min(prefixLength, length));
             if (common < prefixLength) {
                 nextAt = 0;
-                // The target is less than all keys, unless its first different byte is greater.
+                // The target lacks the page's common prefix. It is below all keys, unless its first differing byte is
+                // greater.
                 return common == length || (target[common] & 0xff) < (bytes[unsharedAt + common] & 0xff);
             }
             nextAt = 0;
@@ -225,17 +243,20 @@ final class SstablePageCursor {
         if (page.sampleCount() == 0 || (farther < page.sampleCount() && page.sampleWord(farther) == word)) {
             nextAt = restartAt(restartBefore(target, length, targetSequence));
         } else if (sample > 0) {
-            startBehind(sample, word, prefixLength);
+            startAfterSample(sample, word, prefixLength);
         }
         return true;
     }
 
-    /** Starts the scan after the entry of the previous sample, whose word is less than the target's. */
-    private void startBehind(int sample, long word, int prefixLength) throws CorruptionException {
+    /**
+     * Starts the scan after the entry of sample {@code sample - 1}, whose abbreviated key is less than the target's.
+     */
+    private void startAfterSample(int sample, long word, int prefixLength) throws CorruptionException {
         long before = page.sampleWord(sample - 1);
         int equalBytes = Long.numberOfLeadingZeros(before ^ word) >>> 3;
         match = prefixLength + equalBytes;
-        // Zeros may be padding after the end of the key, which then shares fewer bytes.
+        // Equal zero bytes may be padding after the end of the sampled key, which then shares fewer bytes with the
+        // target.
         boolean mayHaveEnded =
                 equalBytes > 0 && (((before ^ Long.MIN_VALUE) >>> (Long.SIZE - 8 * equalBytes)) & 0xff) == 0;
         if (mayHaveEnded || !page.allSampled() || sample == page.sampleCount()) {
@@ -246,7 +267,7 @@ final class SstablePageCursor {
         }
     }
 
-    /** The last restart whose entry is before the target, or 0. */
+    /** Returns the number of the last restart point whose entry is before the target, or 0 if there is none. */
     private int restartBefore(byte[] target, int length, long targetSequence) throws CorruptionException {
         int low = 0;
         int high = restartCount - 1;
@@ -264,10 +285,12 @@ final class SstablePageCursor {
     }
 
     /**
-     * Scans from {@link #nextAt} without assembling keys. {@link #match} is the number of bytes that the previous key
-     * shares with the target. The previous key is less than the target. So a key that shares more than {@code match}
-     * bytes with the previous key is also less than the target. A key that shares fewer bytes is greater than the
-     * target. A key that shares nothing may be a restart, and is compared completely.
+     * Scans from {@link #nextAt} to the first entry at or after the target, without assembling keys. Returns false if
+     * the page has none.
+     *
+     * <p>The previous key is less than the target, and shares {@link #match} bytes with it. So a key that shares more
+     * than {@code match} bytes with the previous key is also less than the target, and one that shares fewer is
+     * greater. A key that shares nothing may be a restart point, and is compared in full.
      */
     private boolean scan(byte[] target, int length, long targetSequence) throws CorruptionException {
         while (nextAt < entriesEnd) {
@@ -305,24 +328,24 @@ final class SstablePageCursor {
         return exact;
     }
 
-    /** For an entry of an index page: the frame to which it points. */
+    /** Returns the location of the child page to which the current entry of an index page points. */
     FrameRef child() throws CorruptionException {
         position = valueAt;
         FrameRef child = new FrameRef(number(OFFSET_BYTES_MAX), length());
-        // Children are written before their parent, so a descent always ends.
+        // A child must lie before its parent in the file. Checking that guarantees that a descent terminates.
         if (position != nextAt || child.offset() > page.offset - child.length()) {
             throw page.corrupt("expected a pointer to an earlier page at byte " + valueAt + ", found " + child);
         }
         return child;
     }
 
-    /** As {@link #child}, for the entry at an offset of the page. */
+    /** Returns the location of the child page to which the index entry at an offset of the page points. */
     FrameRef childAt(int offset) throws CorruptionException {
         decode(offset);
         return child();
     }
 
-    /** Number of bytes that the entry takes from the key of the previous one. */
+    /** Returns the length of the key prefix that the current entry takes from the previous entry. */
     int shared() {
         return shared;
     }
@@ -335,7 +358,7 @@ final class SstablePageCursor {
         return page;
     }
 
-    /** Offset of the entry in the page. */
+    /** Returns the offset of the current entry in the page, or -1 if there is none. */
     int entryAt() {
         return entryAt;
     }
@@ -352,9 +375,9 @@ final class SstablePageCursor {
         return sequence(sequenceAt, unsharedAt);
     }
 
-    /** Decodes a variable-length number of up to eight bytes, whose end is known. */
+    /** Decodes the sequence in the varint at {@code [at, end)}, which has at most eight bytes. */
     private long sequence(int at, int end) {
-        // Moves the groups of seven bits together: in pairs, in fours, and all eight.
+        // Pack the 7-bit groups together without a loop: first in pairs, then in fours, then all eight.
         long bits = (long) LONG_FROM_LOW.get(bytes, at) & (-1L >>> (Long.SIZE - Byte.SIZE * (end - at)));
         bits = (bits & 0x007f_007f_007f_007fL) | (bits & 0x7f00_7f00_7f00_7f00L) >>> 1;
         bits = (bits & 0x0000_3fff_0000_3fffL) | (bits & 0x3fff_0000_3fff_0000L) >>> 2;
@@ -370,8 +393,8 @@ final class SstablePageCursor {
     }
 
     /**
-     * Decodes the entry except its sequence number, of which it only finds the end. At least 8 bytes follow the entries
-     * of a page, so whole words can be read.
+     * Decodes the lengths and offsets of the entry at {@code at}. Its sequence is only skipped, and decoded on demand.
+     * At least 8 bytes follow the entries of a page, so whole words can be read.
      */
     private void decode(int at) throws CorruptionException {
         int lengths = (int) INT.get(bytes, at);
@@ -416,8 +439,9 @@ final class SstablePageCursor {
     }
 
     /**
-     * Decodes a length. It has at most 28 bits, so the sum of an entry's lengths cannot overflow. One or two bytes are
-     * read without a check, because the restarts follow the entries. The caller checks where the last length has ended.
+     * Decodes the varint length at {@link #position}, and advances past it. It has at most 28 bits, so the sum of an
+     * entry's lengths cannot overflow. The first two bytes are read without a bounds check, because the restart offsets
+     * follow the entries. The caller checks where the last length has ended.
      */
     private int length() throws CorruptionException {
         int first = bytes[position];
@@ -433,7 +457,7 @@ final class SstablePageCursor {
         return (int) number(LENGTH_BYTES_MAX);
     }
 
-    /** Decodes the variable-length number at {@link #position}, and moves past it. */
+    /** Decodes the varint at {@link #position}, and advances past it. */
     private long number(int bytesMax) throws CorruptionException {
         int begin = position;
         int end = Math.min(entriesEnd, begin + bytesMax);
@@ -448,7 +472,10 @@ final class SstablePageCursor {
         throw page.corrupt("the number at byte " + begin + " of the page does not end before byte " + end);
     }
 
-    /** The offset in the page at which a restart claims that an entry begins. */
+    /**
+     * Returns the offset in the page of the restart point with this number, after checking that it lies among the
+     * entries.
+     */
     int restartAt(int index) throws CorruptionException {
         int offset = (int) INT.get(bytes, entriesEnd + 4 * index);
         if (offset < 0 || offset >= entriesEnd) {

@@ -13,7 +13,7 @@ public interface SstableSink {
         public void entry(long pageOffset, byte[] key, long sequence, byte[] page, int valueOffset, int valueLength) {}
     };
 
-    /** Called when the file was opened. {@code direct} tells whether reads bypass the system's cache. */
+    /** Reports that the file was opened. {@code direct} is true if its reads bypass the operating system's cache. */
     void opened(boolean direct);
 
     /**

@@ -21,11 +21,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a whole SSTable with positional reads, and checks its structure even if the checksums are correct. It visits
- * the tree from the root, children before their parent. That is the order in which the pages were written, so each
- * frame must begin where the previous one ended.
+ * Reads a whole SSTable with positional reads, and checks its structure as well as its checksums. It traverses the page
+ * tree in post-order, children before their parent. That is the order in which the pages were written, so each frame
+ * must begin where the previous one ended.
  *
- * <p>Threading: one thread at a time; used once.
+ * <p>Threading: not thread-safe. An instance verifies one file.
  */
 final class SstableVerifier {
     private final String file;
@@ -34,7 +34,7 @@ final class SstableVerifier {
     private final byte[][] filter;
     private final SstableSink sink;
 
-    /** Required offset of the next frame. */
+    /** The file offset at which the next page must begin. */
     private long expectedOffset = HEADER_LENGTH;
 
     private long entries;
@@ -44,7 +44,10 @@ final class SstableVerifier {
     private long largestSequence = -1;
     private @Nullable Entry last;
 
-    /** The last separator passed. All following entries must be after it. */
+    /**
+     * The separator of the last subtree that was verified, or null before the first. All later entries must sort after
+     * it.
+     */
     private @Nullable Entry bound;
 
     /** An entry of a page. Only entries of index pages have a child. */
@@ -138,7 +141,7 @@ final class SstableVerifier {
 
     private void verifyChild(FrameRef page, int height, Entry entry) throws IOException {
         FrameRef child = entry.child;
-        // A child must be before its parent, so damage cannot cause an endless loop.
+        // A child must lie before its parent, so that corruption cannot cause an endless loop.
         if (child == null || child.offset() < HEADER_LENGTH || child.end() > page.offset()) {
             throw corrupt(page, "points to a page at " + child);
         }
@@ -174,7 +177,7 @@ final class SstableVerifier {
         last = entry;
     }
 
-    /** Decodes a page, and checks bounds and restarts. */
+    /** Decodes all entries of a page, and checks their bounds and the restart points. */
     private List<Entry> decode(FrameRef page, byte[] raw, boolean isIndex) throws CorruptionException {
         if (raw.length < 8) {
             throw corrupt(page, "page of " + raw.length + " bytes");
@@ -185,8 +188,8 @@ final class SstableVerifier {
         }
         int entriesEnd = raw.length - 4 - 4 * restartCount;
         ByteReader restarts = new ByteReader(file, page.offset(), raw, entriesEnd, 4 * restartCount);
-        // Exceptions contain offsets in the raw page, counted from the start of the frame, because the stored bytes may
-        // be compressed.
+        // The stored bytes may be compressed, so exceptions report the offset in the decompressed page, added to the
+        // file offset of the frame's content.
         ByteReader in = new ByteReader(file, page.offset() + FRAME_HEAD_LENGTH, raw, 0, entriesEnd);
         List<Entry> found = new ArrayList<>();
         byte[] key = new byte[0];
@@ -204,7 +207,8 @@ final class SstableVerifier {
             if (sequence > MAX_SEQUENCE) {
                 throw in.corrupt(0, "sequence " + sequence + " is over the limit of " + MAX_SEQUENCE);
             }
-            // A reader accepts only so many bytes for each number, so a number must not be padded with zeros.
+            // Reject varints that are padded with zeros, because the page cursor accepts only a limited number of bytes
+            // for each.
             if (in.position() - begin
                     != bytesOf(shared) + bytesOf(unshared) + bytesOf(valueLength) + bytesOf(sequence)) {
                 throw in.corrupt(0, "a number of the entry of sequence " + sequence + " is not in its shortest form");
@@ -235,7 +239,7 @@ final class SstableVerifier {
         return child;
     }
 
-    /** The length of the shortest variable-length form of a number that is not negative. */
+    /** Returns the length in bytes of the shortest varint for a non-negative number. */
     private static int bytesOf(long number) {
         return (Long.SIZE - 1 - Long.numberOfLeadingZeros(number | 1)) / 7 + 1;
     }

@@ -22,21 +22,22 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes an SSTable from entries in order. Apart from a write buffer, it needs memory for one page of each level, and 8
- * bytes for each distinct key.
+ * Writes an SSTable from sorted entries, and builds its tree of index pages bottom-up. Apart from a write buffer, it
+ * needs memory for one page per tree level, and 8 bytes per distinct key for the Bloom filter.
  *
  * <ol>
- *   <li>A data page ends when the next entry does not fit, so that the separator after it can be computed.
- *   <li>The separator is added to the page builder of level 1. When an index page is full, its separator is added to
- *       the level above.
- *   <li>{@link #finish} ends the open pages from the lowest level up. The single page at the top is the root. Then it
- *       writes the filter, the properties and the footer, and syncs the file ({@link IncrementalSyncFile}).
+ *   <li>A data page is ended only when the next entry does not fit, because that entry's key is needed to compute the
+ *       separator between the two pages.
+ *   <li>The separator is added to the lowest index page. When an index page is full, its own separator is added to the
+ *       level above.
+ *   <li>{@link #finish} ends the open pages from the lowest level up. The single page at the top is the root. It then
+ *       writes the Bloom filter, the properties and the footer, and syncs the file ({@link IncrementalSyncFile}).
  * </ol>
  *
  * <p>If the writer was not finished, {@link #close} deletes the file. After an {@link IOException} only {@link #close}
  * may be called.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 public final class SstableWriter implements Closeable {
     /**
@@ -53,10 +54,13 @@ public final class SstableWriter implements Closeable {
     private final SstableFrameWriter frames;
 
     private final PageBuilder data;
-    /** Element i collects the separators of the pages at height i; those at height 0 are the data pages. */
+    /**
+     * The open index pages. Element i collects the separators of the pages at height i, where the data pages have
+     * height 0.
+     */
     private final List<PageBuilder> index = new ArrayList<>();
 
-    /** The last data or index page written. */
+    /** The location of the data or index page that was written last. */
     private FrameRef lastPage = new FrameRef(0, 0);
 
     private final BloomFilter.Builder filter = new BloomFilter.Builder();
@@ -130,9 +134,10 @@ public final class SstableWriter implements Closeable {
     }
 
     /**
-     * Adds the entry at which a cursor over other SSTables is, with its complete index key.
+     * Adds the current entry of a cursor over other SSTables. The cursor must return full index keys.
      *
-     * @throws CorruptionException if {@link #add} rejects it, for example because two of those files have it
+     * @throws CorruptionException if {@link #add} rejects the entry, for example because two of those SSTables contain
+     *     it
      */
     public void copy(EntryCursor at) throws IOException {
         try {
@@ -159,7 +164,7 @@ public final class SstableWriter implements Closeable {
         }
     }
 
-    /** Number of bytes that the key shares with the previous one; -1 if they are equal. */
+    /** Returns the length of the common prefix of a key and the previous key, or -1 if they are equal. */
     private int mismatch(byte[] key, int keyOffset, int keyLength) {
         return Arrays.mismatch(data.lastKey(), 0, data.lastKeyLength(), key, keyOffset, keyOffset + keyLength);
     }
@@ -191,16 +196,16 @@ public final class SstableWriter implements Closeable {
     }
 
     /**
-     * Ends the data page before an entry whose key shares {@code shared} bytes with the page's last key; -1 if the keys
-     * are equal.
+     * Writes the current data page, and adds its separator to the index.
+     *
+     * @param shared the length of the common prefix of the page's last key and the next key; -1 if they are equal
      */
     private void endDataPage(byte[] nextKey, int nextKeyOffset, int shared) throws IOException {
         writePage(KIND_DATA, data);
         FrameRef page = lastPage;
         int length = data.lastKeyLength();
         if (shared < 0 || shared == length) {
-            // The next entry has the same key, or a longer one with this key as its prefix. There is no shorter
-            // separator.
+            // The next key equals the page's last key or has it as a prefix, so there is no shorter separator.
             addSeparator(0, data.lastKey(), length, shared < 0 ? data.lastSequence() : 0, page);
             return;
         }
@@ -208,12 +213,12 @@ public final class SstableWriter implements Closeable {
     }
 
     /**
-     * Adds the shortest separator: the last key up to a byte that can be increased by one while the result stays below
-     * the next key. That is the first byte in which they differ, if the difference is large enough, otherwise the next
-     * byte that is not 0xff.
+     * Adds the shortest separator between a page's last key and the next key. It is a prefix of the last key, with its
+     * final byte incremented. That byte is the first in which the keys differ, if they differ there by more than one,
+     * and otherwise the next byte that is not 0xff.
      *
-     * @param nextByte the first different byte of the next key; 0x100 if there is no next key
-     * @param shared number of bytes that the keys share
+     * @param nextByte the first differing byte of the next key; 0x100 if there is no next key
+     * @param shared the length of the keys' common prefix
      */
     private void addShortened(byte[] last, int length, int nextByte, int shared, FrameRef page) throws IOException {
         int raised = shared;
@@ -304,7 +309,7 @@ public final class SstableWriter implements Closeable {
 
     /**
      * Ends the open index pages from the lowest level up, until a level has only a single page. That page is the root,
-     * and the last page written. Returns its height.
+     * and the last page written. Returns the root's height.
      */
     private int endIndex() throws IOException {
         int level = 0;
@@ -323,7 +328,7 @@ public final class SstableWriter implements Closeable {
         }
     }
 
-    /** Deletes the file, unless it was finished. Closing twice is legal. */
+    /** Deletes the file, unless {@link #finish} has completed it. Idempotent. */
     @Override
     public void close() throws IOException {
         if (finished || closed) {

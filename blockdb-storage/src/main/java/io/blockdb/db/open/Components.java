@@ -61,9 +61,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The parts of an open database. They are built and closed here, so the order of both stands in one place.
+ * The composition root of an open database: creates its components, starts their background tasks, and closes them. So
+ * the order of startup and shutdown is defined in one place.
  *
- * <p>Threading: any thread.
+ * <p>Threading: thread-safe.
  */
 public final class Components implements Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(Components.class);
@@ -97,13 +98,13 @@ public final class Components implements Closeable {
     public interface Recovery {
         DatabaseOpener.OpenResult run(DataDirectory directory, Options options) throws IOException;
 
-        /** The same without changing a byte. */
+        /** Opens the directory's ledger and index read-only, without changing any file. */
         default LedgerState readOnly(DataDirectory directory, Options options) throws IOException {
             return run(directory, options.withReadOnly(true)).state();
         }
     }
 
-    /** Records a step of the background erasure in the ledger. */
+    /** Commits one step of a retention sweep: the erasures of these sequences, together with the sweep's progress. */
     public interface SweepWriter {
         Commit write(List<Long> sequences, String reason, Operation.Sweep progress) throws IOException;
     }
@@ -111,9 +112,9 @@ public final class Components implements Closeable {
     private Components(
             DataDirectory directory,
             Options options,
-            List<Break> waiting,
+            List<Break> pendingBreaks,
             DatabaseOpener.OpenResult opened,
-            Function<BlockAppender, @Nullable Replication> replicating) {
+            Function<BlockAppender, @Nullable Replication> replicationFactory) {
         this.directory = directory;
         this.options = options;
         this.state = opened.state();
@@ -123,21 +124,26 @@ public final class Components implements Closeable {
         this.fieldIndexes = new FieldIndexes(directory, options, state);
         this.blocks = new BlockInfoCache(state);
         this.views = new ReadViewFactory(state, options.environment().clock(), blocks);
-        this.breaks = new Breaks(state, views, blocks, directory.root(), options, waiting);
+        this.breaks = new Breaks(state, views, blocks, directory.root(), options, pendingBreaks);
         this.reclaimer = new SpaceReclaimer(state, views, options);
         this.packer = new SegmentPacker(state, options, directory.ledger());
         this.appender = new BlockAppender(state, new UniqueLookup(state, fieldIndexes), reclaimer.copyThinner());
-        this.replication = replicating.apply(appender);
+        this.replication = replicationFactory.apply(appender);
         this.writePath = new WritePath(state, fieldIndexes, breaks, options, replication);
         this.scrubber = new Scrubber(directory, options, state, state.duties());
-        SystemTableWriter own = writePath::system;
+        SystemTableWriter systemWriter = writePath::system;
         this.thefts = new CompromisedKeys(state.ledger(), breaks::all);
-        this.signing = new SigningService(directory, options, state, blocks, thefts, own, replication, state.duties());
+        this.signing = new SigningService(
+                directory, options, state, blocks, thefts, systemWriter, replication, state.duties());
         state.throttle().setSource("read_back", signing::pressure);
         this.provers =
                 new TableProvers(directory, options, state, signing, this::writeRoot, replication, this::mayWriteRoot);
         this.totals = new TotalsRecorder(
-                state, own, this::mayWriteUpkeep, options.environment().clock(), TotalsRecorder.STEPS_PER_CALL);
+                state,
+                systemWriter,
+                this::mayWriteUpkeep,
+                options.environment().clock(),
+                TotalsRecorder.STEPS_PER_CALL);
         this.erasures =
                 new ErasureOperations(state, directory, options.environment().fileSystem());
         this.frameIndexes = new FrameIndexWriter(state, options, state.duties());
@@ -145,24 +151,25 @@ public final class Components implements Closeable {
     }
 
     /**
-     * Opens a directory, and starts the work in the background.
+     * Opens the database in a directory, and starts its background tasks.
      *
-     * @param replicating gives what commits the writes; null if only the engine is written to
+     * @param replicationFactory creates the replication that commits the writes. It returns null if the database is
+     *     written only through {@code Engine}
      */
     public static Components open(
             Path directory,
             Options options,
             Recovery recovery,
-            Function<BlockAppender, @Nullable Replication> replicating)
+            Function<BlockAppender, @Nullable Replication> replicationFactory)
             throws IOException {
-        return assemble(directory, options, recovery, replicating).startPacking(false);
+        return assemble(directory, options, recovery, replicationFactory).startPacking(false);
     }
 
     private static Components assemble(
             Path directory,
             Options options,
             Recovery recovery,
-            Function<BlockAppender, @Nullable Replication> replicating)
+            Function<BlockAppender, @Nullable Replication> replicationFactory)
             throws IOException {
         FileSystem files = options.environment().fileSystem();
         DataDirectory data = options.readOnly()
@@ -170,43 +177,50 @@ public final class Components implements Closeable {
                 : DataDirectory.open(files, directory, false, options.createIfMissing());
         try {
             Options fenced = options.withEnvironment(options.environment().withFileSystem(data.fencedFiles()));
-            List<Break> waiting = BreaksFile.read(files, directory);
-            Components parts = new Components(data, fenced, waiting, recovery.run(data, fenced), replicating);
-            parts.startRenewingLock();
-            parts.fieldIndexes.begin();
-            parts.scrubber.start();
-            parts.reclaimer.start();
-            parts.frameIndexes.start();
-            parts.provers.begin();
-            return parts;
+            List<Break> pendingBreaks = BreaksFile.read(files, directory);
+            Components components =
+                    new Components(data, fenced, pendingBreaks, recovery.run(data, fenced), replicationFactory);
+            components.startRenewingLock();
+            components.fieldIndexes.begin();
+            components.scrubber.start();
+            components.reclaimer.start();
+            components.frameIndexes.start();
+            components.provers.begin();
+            return components;
         } catch (IOException | RuntimeException | Error e) {
             data.closeAfter(e);
             throw e;
         }
     }
 
-    /** Opens a database that commits its own writes, and founds its ledger. A member's directory refuses writes. */
+    /**
+     * Opens a standalone database, and creates its ledger if it has none. The directory of a cluster member, or of a
+     * shard in a backup, is opened so that it rejects writes.
+     */
     public static Components openAlone(Path directory, Options options, Recovery recovery) throws IOException {
         OfflineMemberReplication member =
                 options.readOnly() ? null : offline(options.environment().fileSystem(), directory);
-        Components parts = assemble(
+        Components components = assemble(
                 directory,
                 options,
                 recovery,
                 appender -> member != null ? member : new LocalReplication(appender, options));
-        boolean founds = parts.state.head() == null && !options.readOnly();
-        if (founds) {
+        boolean isNew = components.state.head() == null && !options.readOnly();
+        if (isNew) {
             if (member != null) {
-                try (parts) {
+                try (components) {
                     throw member.refusal();
                 }
             }
-            new LedgerBootstrap(parts.directory, parts.options, parts.appender).runOrClose(parts);
+            new LedgerBootstrap(components.directory, components.options, components.appender).runOrClose(components);
         }
-        return parts.startPacking(founds);
+        return components.startPacking(isNew);
     }
 
-    /** What refuses the writes to a directory whose blocks only a cluster may write; null for any other. */
+    /**
+     * Returns a replication that rejects all writes if the directory belongs to a cluster member or is a shard in a
+     * backup; otherwise null.
+     */
     private static @Nullable OfflineMemberReplication offline(FileSystem files, Path directory) throws IOException {
         if (DataDirectory.belongsToMember(files, directory)) {
             return OfflineMemberReplication.ofMember(directory);
@@ -220,10 +234,13 @@ public final class Components implements Closeable {
                 && files.exists(root.resolveSibling(BackupFormat.CUT_NAME));
     }
 
-    /** The last step of an open. If it fails, it closes the database, which no caller has received yet. */
-    private Components startPacking(boolean founded) throws IOException {
+    /**
+     * Starts segment compression, as the last step of an open. If that fails, closes the database, because no caller
+     * has received it yet and could do so.
+     */
+    private Components startPacking(boolean isNew) throws IOException {
         try {
-            packer.start(founded);
+            packer.start(isNew);
             return this;
         } catch (IOException e) {
             try (this) {
@@ -232,7 +249,10 @@ public final class Components implements Closeable {
         }
     }
 
-    /** Writes renew the lock themselves. With this, an idle database also takes it back, or notices its loss. */
+    /**
+     * Starts the task that renews the directory lock every second. Writes renew it themselves; with this task, an idle
+     * database also reacquires the lock or notices its loss.
+     */
     private void startRenewingLock() {
         Duty duty = state.duties()
                 .add(new Duty("lock", "keeping other writers out", this::renewLock).every(Duration.ofSeconds(1)));
@@ -251,7 +271,9 @@ public final class Components implements Closeable {
         }
     }
 
-    /** A block in a backup copy would give the ledger a second history. */
+    /**
+     * Returns whether the directory is a snapshot backup or part of one. Appending a block there would fork the ledger.
+     */
     private boolean isBackupCopy() throws IOException {
         FileSystem files = options.environment().fileSystem();
         Path root = directory.root().toAbsolutePath().normalize();
@@ -265,7 +287,8 @@ public final class Components implements Closeable {
     }
 
     /**
-     * A root never begins a second history. But whoever writes to a backup copy has begun one, and keeps its proofs.
+     * Returns whether a table root may be committed. A root must not fork the ledger of a backup. But if that backup
+     * has been written to since it was opened, it is forked already, and proofs keep working.
      */
     private boolean mayWriteRoot() throws IOException {
         return state.entries() > entriesAtOpen || !isBackupCopy();
@@ -281,16 +304,22 @@ public final class Components implements Closeable {
         Commit unused = writePath.system(root, author);
     }
 
-    /** As {@code BlockDb.reportStolenKey}. */
+    /**
+     * Records the compromise of a signing key as a recording gap. Returns whether its entry is already in the ledger,
+     * and false if it waits for a later write.
+     */
     public boolean reportStolenKey(String keyId, @Nullable Checkpoint kept, String author) throws IOException {
         KeyEnd end = thefts.reportedEnd(signing.keys(), keyId, kept);
-        Break theft =
+        Break compromise =
                 CompromisedKeys.entry(keyId, end, options.environment().clock().micros(), author);
-        writePath.record(theft);
-        return breaks.waiting().stream().map(Break::key).noneMatch(theft.key()::equals);
+        writePath.record(compromise);
+        return breaks.waiting().stream().map(Break::key).noneMatch(compromise.key()::equals);
     }
 
-    /** Makes what erases old values, and starts it if the options say so. */
+    /**
+     * Creates the retention sweeper, which erases old values, and starts it if background erasure is enabled and the
+     * database is writable.
+     */
     public RetentionSweeper startSweeper(SweepWriter writer) {
         RetentionSweeper sweeper =
                 new RetentionSweeper(state, views, blocks, breaks, options, reclaimer, writer::write);
@@ -300,7 +329,7 @@ public final class Components implements Closeable {
         return sweeper;
     }
 
-    /** Sizes, counts and heights. */
+    /** Returns the database's current statistics, such as sizes, entry counts and heights. */
     public Stats stats() throws IOException {
         return statistics.read(scrubber.state(), signing.newestSize(), signing.problem());
     }
@@ -318,28 +347,33 @@ public final class Components implements Closeable {
         return new FieldIndexVerifier(directory, state, fieldIndexes, options).addTo(report, scope, provers);
     }
 
-    /** Copies the present state of the directory. */
-    public BackupReport backup(Recovery recovery, Path target, BackupOptions how, CopyProgress progress)
+    /** Writes a snapshot backup of the database's current state to {@code target}. */
+    public BackupReport backup(Recovery recovery, Path target, BackupOptions backupOptions, CopyProgress progress)
             throws IOException {
         if (!options.readOnly()) {
-            return copyTo(target, how, progress);
+            return copyTo(target, backupOptions, progress);
         }
-        // What another process has written must be in the backup, but this reader must not move on without a refresh.
+        // Back up from a second, fresh instance. The backup must include what another process has written since, but
+        // this read-only instance must not advance without a refresh.
         Components present = openAlone(directory.root(), options, recovery);
         try (present) {
-            return present.copyTo(target, how, progress);
+            return present.copyTo(target, backupOptions, progress);
         }
     }
 
-    private BackupReport copyTo(Path target, BackupOptions how, CopyProgress progress) throws IOException {
-        return new Backup(directory, options, state, how, progress)
+    private BackupReport copyTo(Path target, BackupOptions backupOptions, CopyProgress progress) throws IOException {
+        return new Backup(directory, options, state, backupOptions, progress)
                 .run(target, signing::checkpoint, signing::newest, signing::checkpointOf);
     }
 
-    /** Completes the writes in progress, signs, syncs, and closes the files. Call it once. */
+    /**
+     * Completes the writes in progress, signs a last checkpoint, syncs the ledger, and closes all files. Call this only
+     * once.
+     */
     @Override
     public void close() throws IOException {
-        // Duties may write, so they end before the writes do. Those that writers wait for end below.
+        // Background tasks may write, so they stop before the write path does. Index maintenance stops later, because
+        // writers may be waiting for it.
         state.duties().stop();
         packer.stop();
         reclaimer.stop();
@@ -356,12 +390,14 @@ public final class Components implements Closeable {
                 }
                 frameIndexes.storeAtClose();
             } finally {
-                // The maintenance removes erased values from the indexes until it ends.
+                // Close the secondary indexes only now, because index maintenance removes erased values from them until
+                // it ends.
                 fieldIndexes.close();
                 state.ledger().close();
             }
         } catch (LockLostException e) {
-            // A sync needs no lock, so no write is lost. Only the record of the clean close is missing.
+            // The final fsync needs no directory lock, so no write is lost. Only the record of the clean close is
+            // missing.
             LOG.warn("{}", e.getMessage());
         }
     }

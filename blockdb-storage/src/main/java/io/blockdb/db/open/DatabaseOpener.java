@@ -39,21 +39,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens a database in a directory that is already locked.
- *
+ * Opens a database and runs crash recovery. A writer must already have locked the directory.
  * <ol>
- * <li>Read the manifest. The index is rebuilt from the ledger if the manifest is missing, damaged, of another version
- *   or of another ledger, or if it names a missing file. The same happens if an SSTable turns out to be damaged during
- *   the open.
- * <li>Recover the end of the ledger. The point that the manifest reaches and the newest signed checkpoint are evidence
- *   of what was synced.
- * <li>Delete SSTables that the manifest does not name.
- * <li>Add the missing blocks to the index ({@link LedgerReplay}).
- * <li>Read the tables and the level of the rules from their system tables.
+ *   <li>Read the manifest. The index is rebuilt from the ledger if the manifest is missing, corrupt, of an unsupported
+ *       version or of another ledger, or if it lists a missing file. The same happens if an SSTable turns out to be
+ *       corrupt during the open.
+ *   <li>Find the end of the ledger, and truncate a torn write. The manifest's watermark and the newest signed
+ *       checkpoint are evidence of what was synced, and so cannot be torn.
+ *   <li>Delete the SSTables that the manifest does not list.
+ *   <li>Replay the blocks after the manifest's watermark into the index ({@link LedgerReplay}).
+ *   <li>Load the table catalogue and the feature version from their system tables.
  * </ol>
  *
- * <p>A read-only open writes nothing. It adds missing blocks to the index in memory, up to {@link
- * LsmIndex#READ_ONLY_MEMTABLES_MAX} memtables.
+ * <p>A read-only open writes nothing. It replays the missing blocks into memory only, up to
+ * {@link LsmIndex#READ_ONLY_MEMTABLES_MAX} memtables.
  */
 public final class DatabaseOpener {
     private static final Logger LOG = LoggerFactory.getLogger(DatabaseOpener.class);
@@ -67,22 +66,27 @@ public final class DatabaseOpener {
     private final Cancellation cancellation;
     private final List<String> notes = new ArrayList<>();
 
-    /** The end of what readers will see, or null if there is no block. */
-    private @Nullable LedgerPoint seen;
+    /** The ledger point up to which entries will be visible after the open, or null if the ledger has no block. */
+    private @Nullable LedgerPoint visibleEnd;
 
-    /** Where the ledger is damaged, if it is open read-only. The blocks before are served. */
-    private @Nullable CorruptionException damage;
+    /** The corruption that a read-only open has found in the ledger, or null. The blocks before it are still served. */
+    private @Nullable CorruptionException corruption;
 
-    /** See {@link #isBesideWriter}. */
+    /** Whether this read-only open has seen another process holding the directory for writing, at any time so far. */
     private boolean writerSeen;
 
-    /** Lets the caller end an open that takes long. */
+    /** Lets the caller abort a long open. It is polled during the replay, and throws to cancel. */
     @FunctionalInterface
     public interface Cancellation {
         void check() throws OpeningCancelledException;
     }
 
-    /** @param shared null if the database takes its memory from the budget of the process, and has its own threads */
+    /**
+     * Creates an opener for one directory.
+     *
+     * @param shared the caches and threads that several databases share; null if the database uses the process's memory
+     *     budget and has its own threads
+     */
     public DatabaseOpener(
             DataDirectory directory, Options options, @Nullable SharedResources shared, Cancellation cancellation) {
         this.shared = shared;
@@ -95,10 +99,10 @@ public final class DatabaseOpener {
     }
 
     /**
-     * An open database.
+     * The recovered state of a database.
      *
-     * @param maintenance flushes and compacts; null if the database is read-only
-     * @param notes what was found and done, one sentence each
+     * @param maintenance the running flush and compaction tasks; null if the database is read-only
+     * @param notes what recovery found and did, one sentence each
      */
     public record OpenResult(LedgerState state, @Nullable IndexMaintenance maintenance, List<String> notes) {}
 
@@ -111,8 +115,9 @@ public final class DatabaseOpener {
     }
 
     /**
-     * Opens the SSTables before the ledger, so that the ledger has everything that they refer to. If a compaction
-     * deleted one of them, there is a newer manifest.
+     * Opens a database read-only while another process may be writing. It opens the SSTables before the ledger, so that
+     * the ledger has everything that they refer to. If a compaction has deleted one of them meanwhile, it retries with
+     * the newer manifest.
      */
     private OpenResult openBesideWriter() throws IOException {
         writerSeen = directory.writer() != null;
@@ -133,15 +138,19 @@ public final class DatabaseOpener {
         }
     }
 
-    /** @param held the index with its SSTables open, or null */
-    private OpenResult open(StoredIndex found, @Nullable LsmIndex held) throws IOException {
+    /**
+     * Recovers the ledger, and brings the stored index up to date with it.
+     *
+     * @param pinnedIndex in a read-only open, the index with its SSTables already open; otherwise null
+     */
+    private OpenResult open(StoredIndex found, @Nullable LsmIndex pinnedIndex) throws IOException {
         if (found.problem() != null) {
             noteRebuild(found.problem());
         }
         Ledger ledger = openLedger(found.reached());
         boolean done = false;
         try {
-            OpenResult opened = openIndex(ledger, found.version(), held);
+            OpenResult opened = openIndex(ledger, found.version(), pinnedIndex);
             notes.addAll(clockNotes(ledger.head()));
             notes.forEach(note -> LOG.warn("{}: {}", directory.root(), note));
             done = true;
@@ -153,7 +162,10 @@ public final class DatabaseOpener {
         }
     }
 
-    /** Notes for a user who opens a database for writing: a problem, or a very long pause. */
+    /**
+     * Returns warnings about the system clock for a writable open: a problem with the clock, or more than a year since
+     * the last block.
+     */
     private List<String> clockNotes(@Nullable LedgerPoint head) {
         if (head == null || options.readOnly()) {
             return List.of();
@@ -191,21 +203,21 @@ public final class DatabaseOpener {
     }
 
     /**
-     * Whether another process writes, or did so a moment ago. Then an unfinished end of the ledger and an index that
-     * lacks the newest blocks are normal.
+     * Returns whether another process is writing, or was during this open. An incomplete last block, and an index that
+     * lacks the newest blocks, are then normal.
      */
     private boolean isBesideWriter() {
         writerSeen |= options.readOnly() && directory.writer() != null;
         return writerSeen;
     }
 
-    private OpenResult openIndex(Ledger ledger, IndexVersion found, @Nullable LsmIndex held) throws IOException {
+    private OpenResult openIndex(Ledger ledger, IndexVersion found, @Nullable LsmIndex pinnedIndex) throws IOException {
         IndexVersion version = options.readOnly() ? found : begin(ledger, found);
-        LsmIndex index = held != null ? held : newIndex(version);
+        LsmIndex index = pinnedIndex != null ? pinnedIndex : newIndex(version);
         LedgerPoint reached = version.reached();
         index.erasures().begin(version.erasuresDoneThrough());
-        IndexMaintenance upkeep = new IndexMaintenance(shared, fileSystem, directory, options, index, ledger, version);
-        IndexMaintenance maintenance = options.readOnly() ? null : upkeep;
+        IndexMaintenance tasks = new IndexMaintenance(shared, fileSystem, directory, options, index, ledger, version);
+        IndexMaintenance maintenance = options.readOnly() ? null : tasks;
         try {
             SystemTableLoader.checkLevel(ledger, index);
             if (maintenance != null) {
@@ -215,11 +227,11 @@ public final class DatabaseOpener {
             replay(ledger, index, reached == null ? Ledger.GENESIS : reached);
             SystemTableLoader.loadErasures(index, version);
             LedgerState state = state(ledger, index);
-            upkeep.listIn(state.duties());
+            tasks.listIn(state.duties());
             if (options.readOnly()) {
-                // The follower only fills memtables in these indexes, so they need no share of the page caches.
+                // The refresher uses only the memtables of these temporary indexes, so they need no page cache.
                 Supplier<LsmIndex> empty = () -> newIndex(IndexVersion.empty(), new PageCache(0));
-                state.follow(new ReadOnlyRefresher(empty, directory, options, state, seen));
+                state.follow(new ReadOnlyRefresher(empty, directory, options, state, visibleEnd));
                 tryAgainIfBehind(state);
             }
             return new OpenResult(state, maintenance, notes);
@@ -231,16 +243,19 @@ public final class DatabaseOpener {
             } catch (IOException | RuntimeException also) {
                 e.addSuppressed(also);
             }
-            IOException damage = index.damage();
-            if (damage == null || version.files().isEmpty()) {
+            IOException corruption = index.damage();
+            if (corruption == null || version.files().isEmpty()) {
                 throw e;
             }
-            noteRebuild(damage.getMessage());
+            noteRebuild(corruption.getMessage());
             return openIndex(ledger, IndexVersion.empty(), null);
         }
     }
 
-    /** A writer may have flushed while its blocks were read. Then fewer are missing. */
+    /**
+     * Refreshes a read-only database once if its index was too far behind. The writer may have flushed during the
+     * replay, which leaves fewer blocks to hold in memory.
+     */
     private static void tryAgainIfBehind(LedgerState state) throws IOException {
         if (!state.index().isReadable()) {
             try {
@@ -259,7 +274,7 @@ public final class DatabaseOpener {
     }
 
     private LsmIndex newIndex(IndexVersion version, PageCache pages) {
-        // A reader keeps all SSTables open anyway.
+        // A read-only database pins all its SSTables, so a limit on open files would have no effect.
         int openMax = options.readOnly() ? Integer.MAX_VALUE : options.openSstablesMax();
         SstableCache cache = new SstableCache(fileSystem, directory.root(), pages, openMax);
         TableSpansFile spans = new TableSpansFile(fileSystem, directory.index(), version.reached());
@@ -282,9 +297,9 @@ public final class DatabaseOpener {
     }
 
     /**
-     * If the index is rebuilt, replaces the manifest with an empty one, so that no manifest names an old file whose
-     * number a new file reuses. Before that, records beside the ledger how far it was synced, which the old manifest
-     * proved.
+     * Returns the version with which a writable open begins. If the index must be rebuilt, replaces the manifest with
+     * an empty one, so that no manifest lists an old file whose number a new file reuses. The old manifest proved how
+     * far the ledger was synced, so that is first recorded beside the ledger.
      */
     private IndexVersion begin(Ledger ledger, IndexVersion found) throws IOException {
         if (found.number() > 0 || !fileSystem.exists(directory.index().resolve(Manifest.FILE_NAME))) {
@@ -296,7 +311,9 @@ public final class DatabaseOpener {
         return begun;
     }
 
-    /** Deletes index files that the manifest does not name. A crash may leave such files. */
+    /**
+     * Deletes the SSTables that the manifest does not list, and any temporary manifest. A crash may leave such files.
+     */
     private void deleteUnknownFiles(IndexVersion version) throws IOException {
         Set<String> known = new HashSet<>();
         known.add(Manifest.FILE_NAME);
@@ -313,22 +330,23 @@ public final class DatabaseOpener {
         }
     }
 
-    /** Inserts the entries of all blocks after a point. */
+    /** Inserts the entries of all blocks after a ledger point into the index. */
     private void replay(Ledger ledger, LsmIndex index, LedgerPoint from) throws IOException {
-        // The damage counts even if no block is readable. Then everything is after the damage.
-        damage = ledger.damage();
+        // Record the corruption before the early return: if no block is readable, the ledger is corrupt from its start,
+        // not empty.
+        corruption = ledger.damage();
         LedgerPoint head = ledger.head();
         if (head == null) {
             return;
         }
         long bytes = 0;
         long blocks = 0;
-        seen = from;
+        visibleEnd = from;
         try (LedgerReplay replay = new LedgerReplay(
                 ledger.replayFrom(from), head.blocks() - from.blocks(), LedgerReplay.partBytes(options))) {
             for (LedgerReplay.Part part; (part = nextPart(replay)) != null; ) {
                 insert(part, index);
-                seen = part.end();
+                visibleEnd = part.end();
                 bytes += part.frameBytes();
                 blocks += part.blocks();
                 index.writeStalls().await();
@@ -336,7 +354,7 @@ public final class DatabaseOpener {
                 cancellation.check();
                 if (options.readOnly() && index.state().frozen().size() >= LsmIndex.READ_ONLY_MEMTABLES_MAX) {
                     index.setUnreadable(LedgerReplay.behind(directory));
-                    seen = head;
+                    visibleEnd = head;
                     break;
                 }
             }
@@ -347,7 +365,10 @@ public final class DatabaseOpener {
         checkAlive(index);
     }
 
-    /** Holds the commit lock, because another database may freeze the memtable whenever that is free. */
+    /**
+     * Inserts one part of the replay under the commit lock. Whenever that lock is free, the shared memtable budget may
+     * freeze the memtable from another database's thread.
+     */
     private static void insert(LedgerReplay.Part part, LsmIndex index) throws IOException {
         index.commitLock().lock();
         try {
@@ -358,7 +379,10 @@ public final class DatabaseOpener {
         }
     }
 
-    /** Reads the next part. If the database is read-only, a damaged block ends what is served. */
+    /**
+     * Returns the next part of the replay, or null at its end. In a read-only open, a corrupt block also ends the
+     * replay, and the blocks before it are served.
+     */
     private LedgerReplay.@Nullable Part nextPart(LedgerReplay replay) throws IOException {
         try {
             return replay.next();
@@ -366,13 +390,13 @@ public final class DatabaseOpener {
             if (!options.readOnly()) {
                 throw e;
             }
-            damage = e;
+            corruption = e;
             notes.add("The ledger is damaged; only the part before the damage is served: " + e.getMessage());
             return null;
         }
     }
 
-    /** Throws if flushing or compacting has failed for good. Otherwise the replay would fill up the memory. */
+    /** Throws if flushing or compaction has failed permanently. Otherwise the replay would exhaust the heap. */
     private static void checkAlive(LsmIndex index) throws IOException {
         Throwable failure = index.failure();
         if (failure instanceof IOException e) {
@@ -393,6 +417,7 @@ public final class DatabaseOpener {
             SystemTableLoader.loadTables(ledger, index, catalog);
             level = SystemTableLoader.checkLevel(ledger, index);
         }
-        return new LedgerState(ledger, index, catalog, level, id, options.readOnly(), options.timings(), seen, damage);
+        return new LedgerState(
+                ledger, index, catalog, level, id, options.readOnly(), options.timings(), visibleEnd, corruption);
     }
 }

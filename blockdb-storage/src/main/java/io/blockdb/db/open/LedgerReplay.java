@@ -21,22 +21,22 @@ import java.util.concurrent.BlockingQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the blocks that the index lacks, in parts. If there is much to read, a separate thread reads
- * and checks the next part while the current one is inserted.
+ * Reads the ledger blocks that the index lacks, for WAL replay. It returns them in <i>parts</i> of bounded size, each
+ * made of whole blocks in ledger order. If there are many blocks, a background thread reads and checks the next part
+ * while the caller inserts the current one.
  *
- * <p>A part consists of whole blocks in ledger order. {@link #next} throws a read failure after it has returned all
- * parts before it.
+ * <p>{@link #next} throws a read failure only after it has returned all blocks before that failure.
  *
- * <p>Threading: one thread at a time.
+ * <p>Threading: not thread-safe.
  */
 final class LedgerReplay implements AutoCloseable {
-    /** With fewer blocks, a separate thread is not worth its cost. */
+    /** The minimum number of blocks for which a read-ahead thread is worth its cost. */
     private static final int BLOCKS_MIN_FOR_THREAD = 2000;
 
-    /** Approximate memory of an entry besides its key and value. */
+    /** The estimated heap bytes of a buffered entry, without its key and value. */
     private static final int ENTRY_OVERHEAD = 128;
 
-    /** The most memory of one part of the replay; also limited to a share of a memtable. */
+    /** The cap on the heap size of one part of the replay. A part is also limited to an eighth of a memtable. */
     private static final long PART_BYTES_MAX = 8 << 20;
 
     private static final int PARTS_PER_MEMTABLE = 8;
@@ -46,21 +46,21 @@ final class LedgerReplay implements AutoCloseable {
     private final LedgerCursor cursor;
     private final long partBytes;
 
-    /** Reads ahead. Null if the caller's thread reads. */
+    /** The read-ahead thread; null if the caller's thread does the reading. */
     private final @Nullable Thread reader;
 
-    /** Parts that the thread has read. One part waits while the next is read. */
+    /** Hands parts from the read-ahead thread to the caller. One part waits here while the next is read. */
     private final BlockingQueue<Step> read = new ArrayBlockingQueue<>(1);
 
-    /** What ended the reading. It is reported after all parts before it. */
+    /** The failure that ended the reading, or null. It is thrown after all parts before it have been returned. */
     private @Nullable Throwable failure;
 
     private TableName table = TableName.DEFAULT;
 
     /**
-     * The result of reading a part. Both fields are null at the end.
+     * The result of reading one part. Both components are null at the end of the ledger.
      *
-     * @param failure why nothing could be read, or null
+     * @param failure the reason why nothing could be read, or null
      */
     private record Step(@Nullable Part part, @Nullable Throwable failure) {}
 
@@ -74,14 +74,14 @@ final class LedgerReplay implements AutoCloseable {
             @Nullable ValueLocation place)
             implements KeyedEntry {}
 
-    /** A sequence of whole blocks. */
+    /** The decoded entries of some consecutive, whole blocks, ready to be inserted into the index. */
     static final class Part {
         private final List<Entry> entries = new ArrayList<>();
         private @Nullable LedgerPoint end;
         private long blocks;
         private long frameBytes;
 
-        /** The end of the last block. */
+        /** Returns the ledger point after the part's last block. */
         LedgerPoint end() {
             LedgerPoint known = end;
             if (known == null) {
@@ -94,7 +94,7 @@ final class LedgerReplay implements AutoCloseable {
             return blocks;
         }
 
-        /** Size of the blocks in the ledger. */
+        /** Returns the total size of the part's blocks on disk. */
         long frameBytes() {
             return frameBytes;
         }
@@ -123,9 +123,11 @@ final class LedgerReplay implements AutoCloseable {
     }
 
     /**
-     * @param cursor closed together with this
-     * @param blocks approximate number of blocks to read
-     * @param partBytes approximate memory of one part; up to three parts exist at a time
+     * Creates a replay, and starts the read-ahead thread if there are enough blocks.
+     *
+     * @param cursor the source of the blocks, which {@link #close} closes
+     * @param blocks the approximate number of blocks to read
+     * @param partBytes the approximate heap size of one part; up to three parts exist at a time
      */
     LedgerReplay(LedgerCursor cursor, long blocks, long partBytes) {
         this.cursor = cursor;
@@ -137,12 +139,12 @@ final class LedgerReplay implements AutoCloseable {
         }
     }
 
-    /** Size of a part of the replay. */
+    /** Returns the target heap size of one part of the replay, in bytes. */
     static long partBytes(Options options) {
         return Math.min(PART_BYTES_MAX, options.memtableSizeLimit() / PARTS_PER_MEMTABLE);
     }
 
-    /** The exception for a ledger whose new entries do not fit into the memory of a reader. */
+    /** Creates the exception for a read-only database whose unindexed entries do not fit into its memory. */
     static IndexBehindException behind(DataDirectory directory) {
         String writer = directory.writer();
         return new IndexBehindException("the index is missing or too far behind the ledger for a read-only open; "
@@ -151,7 +153,7 @@ final class LedgerReplay implements AutoCloseable {
                         : "give Java a larger heap (-Xmx), or wait until " + writer + " has updated it"));
     }
 
-    /** The next part, or null at the end. */
+    /** Returns the next part of the replay, or null at the end of the ledger. */
     @Nullable
     Part next() throws IOException {
         Step step = reader == null ? read() : take();
@@ -194,7 +196,7 @@ final class LedgerReplay implements AutoCloseable {
                 }
             }
         } catch (InterruptedException closed) {
-            Thread.currentThread().interrupt(); // The replay was closed.
+            Thread.currentThread().interrupt(); // The interrupt came from close, so the thread just ends.
         }
     }
 
@@ -237,7 +239,7 @@ final class LedgerReplay implements AutoCloseable {
         return bytes;
     }
 
-    /** Ends the reading and closes the cursor. */
+    /** Stops the read-ahead thread, waits for it, and closes the cursor. */
     @Override
     public void close() throws IOException {
         boolean interrupted = false;

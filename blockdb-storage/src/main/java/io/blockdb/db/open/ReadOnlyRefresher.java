@@ -23,20 +23,21 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Moves a read-only database to the present, while another process writes to it.
- *
+ * Catches a read-only database up with a writer in another process.
  * <ol>
- * <li>If there is a newer manifest, open its SSTables, so that they can be read even after the writer has deleted them.
- * <li>Find the new end of the ledger. The ledger has everything that these SSTables refer to, because it is read later.
- * <li>Add the new blocks to the memtable. If the writer has flushed, fill a new memtable instead, with the blocks that
- *   its SSTables lack. So the memory is bounded by what the writer has not flushed.
- * <li>Publish. Until then readers see nothing of it. Snapshots see the same entries as before, and open cursors keep
- *   their memtables and SSTables.
+ *   <li>If there is a newer manifest, open its SSTables, so that they stay readable even after the writer has deleted
+ *       them.
+ *   <li>Find the new end of the ledger. The ledger is read after the manifest, so it has everything that those SSTables
+ *       refer to.
+ *   <li>Insert the new blocks into the memtable. If the writer has flushed, fill a new memtable instead, with only the
+ *       blocks that the new SSTables lack. So memory is bounded by what the writer has not flushed.
+ *   <li>Publish the new entries, which readers do not see until then. Existing snapshots see the same entries as
+ *       before, and open cursors keep their memtables and SSTables.
  * </ol>
  *
- * <p>After a failure the next call continues.
+ * <p>After a failure, the next refresh resumes where this one stopped.
  *
- * <p>Threading: any thread, while others read.
+ * <p>Threading: thread-safe, also while other threads read. Refreshes run one at a time.
  */
 final class ReadOnlyRefresher implements LedgerState.Refresher {
     private final Supplier<LsmIndex> emptyIndexes;
@@ -46,12 +47,14 @@ final class ReadOnlyRefresher implements LedgerState.Refresher {
     private final LsmIndex index;
     private final Ledger ledger;
 
-    /** The end of the blocks in the index, or null if there are none. */
+    /** The ledger point up to which blocks are in the index, or null if it has none. */
     private @Nullable LedgerPoint indexed;
 
     /**
-     * @param options fitted to the heap
-     * @param indexed the end of the blocks in the index, or null if there are none
+     * Creates the refresher of a read-only database.
+     *
+     * @param options the options after {@link HeapSizing#fit}
+     * @param indexed the ledger point up to which blocks are in the index, or null if it has none
      */
     ReadOnlyRefresher(
             Supplier<LsmIndex> emptyIndexes,
@@ -78,7 +81,8 @@ final class ReadOnlyRefresher implements LedgerState.Refresher {
                 try {
                     return follow(next);
                 } catch (IndexBehindException e) {
-                    // The writer may have flushed meanwhile. Then less is missing.
+                    // The writer may have flushed meanwhile, so that a newer manifest leaves fewer blocks to hold in
+                    // memory.
                     IndexVersion newer = newerVersion();
                     if (newer == null || (next != null && newer.number() == next.number())) {
                         throw e;
@@ -120,7 +124,10 @@ final class ReadOnlyRefresher implements LedgerState.Refresher {
         return other == null || (one != null && one.blocks() >= other.blocks()) ? one : other;
     }
 
-    /** The version in the manifest, with its SSTables open. Null if there is no newer one that can be used. */
+    /**
+     * Returns the version in the manifest with its SSTables pinned, or null if it is not newer than the current version
+     * or cannot be used.
+     */
     private @Nullable IndexVersion newerVersion() throws IOException {
         FileSystem fileSystem = options.environment().fileSystem();
         long number = index.state().tables().version().number();
@@ -137,7 +144,10 @@ final class ReadOnlyRefresher implements LedgerState.Refresher {
         return null;
     }
 
-    /** Whether the manifest has a newer version. Does not look at the SSTables, of which there may be thousands. */
+    /**
+     * Returns whether the manifest on disk has a version number above {@code number}. Does not check the SSTables, of
+     * which there may be thousands.
+     */
     private boolean isNewer(FileSystem fileSystem, long number) throws IOException {
         try {
             IndexVersion version = Manifest.read(fileSystem, directory.index());
@@ -181,10 +191,10 @@ final class ReadOnlyRefresher implements LedgerState.Refresher {
     }
 
     /**
-     * Inserts the blocks between two points.
+     * Inserts the blocks between two ledger points into an index.
      *
-     * @return the second point
-     * @throws IndexBehindException if they do not fit into the memory
+     * @return the point after the last inserted block
+     * @throws IndexBehindException if the blocks need more memtables than a read-only database may have
      */
     private LedgerPoint insert(LsmIndex into, LedgerPoint from, LedgerPoint to) throws IOException {
         LedgerPoint end = from;

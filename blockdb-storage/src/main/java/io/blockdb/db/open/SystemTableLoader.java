@@ -15,11 +15,14 @@ import io.blockdb.manifest.IndexVersion;
 import java.io.IOException;
 import java.util.Arrays;
 
-/** Reads what an open database keeps in memory of its system tables: the level, the tables and the erasures. */
+/**
+ * Loads the state that an open database caches from its system tables: the feature version, the table catalogue and the
+ * pending erasures.
+ */
 final class SystemTableLoader {
     private SystemTableLoader() {}
 
-    /** Reads the level of the rules and checks that this version knows it. */
+    /** Returns the ledger's feature version, and throws if this release does not support it. */
     static int checkLevel(Ledger ledger, LsmIndex index) throws IOException {
         IndexHit format = index.get(SystemTables.FORMAT, FeatureVersionTable.KEY, Long.MAX_VALUE);
         return FeatureVersionTable.requireKnown(
@@ -46,8 +49,8 @@ final class SystemTableLoader {
     }
 
     /**
-     * Registers the erasures in the SSTables that the manifest does not record as carried out. The replay has already
-     * registered those after the SSTables. Files that have only older entries are not read.
+     * Queues the erasures that are in the SSTables, and that the manifest does not record as carried out. The replay
+     * has already queued the newer ones. SSTables that have only older entries are not read.
      */
     static void loadErasures(LsmIndex index, IndexVersion version) throws IOException {
         LedgerPoint reached = version.reached();

@@ -1,11 +1,16 @@
 /**
- * Opens and closes a database, and lets a reader follow a writer in another process.
+ * Opens and closes a database, including crash recovery, and keeps a read-only database up to date with a writer in
+ * another process.
  *
- * <p>{@code DatabaseOpener} recovers, {@code LedgerReplay} fills the index, and {@code Components} joins the parts.
- * {@code ReadOnlyRefresher} follows. A read-only open changes no byte, and holds up to eight memtables of entries that
- * the index on disk lacks.
+ * <p>{@code Components} creates the parts of a database, and closes them in the right order. It calls
+ * {@code DatabaseOpener}, which recovers the ledger and replays the unindexed blocks into the index
+ * ({@code LedgerReplay}). {@code SystemTableLoader} then loads the table catalogue and the feature version.
+ * {@code HeapSizing} fits the memory settings to the heap.
  *
- * <p>Not API: it may change without notice. Programs use {@code io.blockdb.db}.
+ * <p>A read-only open changes no file. It holds up to eight memtables of entries that the SSTables lack, and
+ * {@code ReadOnlyRefresher} catches up with the writer on request.
+ *
+ * <p>Not API: this package may change without notice. Programs use {@code io.blockdb.db}.
  */
 @NullMarked
 package io.blockdb.db.open;

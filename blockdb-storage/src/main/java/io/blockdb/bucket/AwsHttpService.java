@@ -28,16 +28,20 @@ import software.amazon.awssdk.utils.AttributeMap;
 import software.amazon.awssdk.utils.IoUtils;
 
 /**
- * Lets the AWS SDK send with the JDK's HTTP client. The server and the command line register this service, so that the
- * requests which assume a role use it too.
+ * Adapts the JDK's HTTP client to the AWS SDK. The server and the command line register this service, so that the SDK
+ * also uses it for its own requests, such as those that assume a role.
  */
 public final class AwsHttpService implements SdkHttpService {
-    /** For requests without a limit of their own, which are those for credentials. */
+    /**
+     * The timeout of the SDK's own requests, which fetch credentials. Requests to a bucket have the timeout of its URL.
+     */
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     private static final Set<String> SET_BY_THE_JDK = Set.of("host", "content-length", "expect", "connection");
 
-    /** By the file of authorities. They are shared, because a client of Java 17 cannot be closed. */
+    /**
+     * The HTTP clients, by the path of their CA bundle. They are shared because a client cannot be closed in Java 17.
+     */
     private static final Map<String, HttpClient> CLIENTS = new HashMap<>();
 
     @Override
@@ -56,16 +60,21 @@ public final class AwsHttpService implements SdkHttpService {
         }
     }
 
-    /** @param authorities a PEM file, or empty for those of the JDK */
-    static synchronized SdkHttpClient client(String authorities, Duration timeout) throws IOException {
-        HttpClient http = CLIENTS.get(authorities);
+    /**
+     * Returns an HTTP client for the AWS SDK.
+     *
+     * @param caBundle the path of a PEM file with the trusted certificate authorities, or empty for the JDK's default
+     *     ones
+     */
+    static synchronized SdkHttpClient client(String caBundle, Duration timeout) throws IOException {
+        HttpClient http = CLIENTS.get(caBundle);
         if (http == null) {
             HttpClient.Builder builder = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1);
-            if (!authorities.isEmpty()) {
-                builder.sslContext(TlsStores.trusting(Path.of(authorities)));
+            if (!caBundle.isEmpty()) {
+                builder.sslContext(TlsStores.trusting(Path.of(caBundle)));
             }
             http = builder.build();
-            CLIENTS.put(authorities, http);
+            CLIENTS.put(caBundle, http);
         }
         return new Sender(http, timeout);
     }
@@ -110,7 +119,8 @@ public final class AwsHttpService implements SdkHttpService {
                     .method(head.method().name(), body);
             head.forEachHeader((name, values) -> {
                 String value = String.join(",", values);
-                // The JDK's own message would repeat the value, which may be a secret.
+                // Check the header here, because the JDK's own error message would include the value, which may be a
+                // secret.
                 if (value.chars().anyMatch(c -> c < ' ' || c > '~')) {
                     throw new IllegalArgumentException("the header " + name + " has a character that is not allowed");
                 } else if (!SET_BY_THE_JDK.contains(name.toLowerCase(Locale.ROOT))) {

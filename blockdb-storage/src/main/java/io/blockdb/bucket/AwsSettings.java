@@ -19,8 +19,8 @@ import software.amazon.awssdk.profiles.ProfileFile;
 import software.amazon.awssdk.regions.Region;
 
 /**
- * The settings for the AWS SDK. The options of the URL count first, then the variables. The SDK finds the rest in the
- * profile, or asks for the credentials of a role.
+ * Resolves the settings for the AWS SDK. The URL's options take precedence, then environment variables, then the AWS
+ * profile files. Without other credentials, the SDK requests those of the machine's role.
  */
 record AwsSettings(Map<String, String> options, Map<String, String> variables, ProfileFile files) {
     static AwsSettings read(Map<String, String> options, Map<String, String> variables) {
@@ -57,7 +57,10 @@ record AwsSettings(Map<String, String> options, Map<String, String> variables, P
         return files.profile(profile()).flatMap(found -> found.property(name)).orElse(null);
     }
 
-    /** The PEM file with the authorities to trust, or the empty text. */
+    /**
+     * Returns the path of the PEM file with the trusted certificate authorities, or an empty string for the JDK's
+     * default ones.
+     */
     String authorities() {
         return first(variables.get("AWS_CA_BUNDLE"), property("ca_bundle")).orElse("");
     }
@@ -71,7 +74,11 @@ record AwsSettings(Map<String, String> options, Map<String, String> variables, P
                 .orElse("us-east-1")));
     }
 
-    /** Empty if the SDK decides. It would take a mistyped name of services for none, and send the data to Amazon. */
+    /**
+     * Returns the endpoint given by the URL or the environment, or empty to let the SDK choose. Throws if the profile
+     * refers to a {@code services} section that does not exist, because the SDK would ignore that and send the data to
+     * Amazon.
+     */
     Optional<URI> endpoint() {
         Optional<String> given =
                 first(options.get("endpoint"), variables.get("AWS_ENDPOINT_URL_S3"), variables.get("AWS_ENDPOINT_URL"));
@@ -86,8 +93,8 @@ record AwsSettings(Map<String, String> options, Map<String, String> variables, P
     }
 
     /**
-     * The endpoint from any source, in a normal form. All of Amazon's endpoints lead to the same buckets, and so are
-     * one.
+     * Returns the effective endpoint in a normalised form, for comparing bucket locations. All of Amazon's endpoints
+     * reach the same buckets, and so have the same normalised form.
      */
     String storeEndpoint() {
         String ofServices = Optional.ofNullable(property("services"))
@@ -101,7 +108,10 @@ record AwsSettings(Map<String, String> options, Map<String, String> variables, P
                 .orElse("https://s3.amazonaws.com");
     }
 
-    /** The role of the machine never takes the place of a profile that is missing, or whose credentials fail. */
+    /**
+     * Returns the credentials provider: for the keys in the environment, the profile, or the SDK's default chain. It
+     * never falls back on the machine's role if the chosen profile is missing, or its credentials fail.
+     */
     AwsCredentialsProvider credentials() {
         Optional<String> id = first(variables.get("AWS_ACCESS_KEY_ID"));
         Optional<String> secret = first(variables.get("AWS_SECRET_ACCESS_KEY"));
@@ -125,7 +135,7 @@ record AwsSettings(Map<String, String> options, Map<String, String> variables, P
                         .build();
     }
 
-    /** Leaves out the secrets. */
+    /** Returns only the profile name, because the other components contain secrets. */
     @Override
     public String toString() {
         return profile();

@@ -7,46 +7,51 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Named objects below one prefix of an S3 bucket, or in a directory. {@link Buckets#open} gives one.
+ * A store of write-once objects: one prefix of an S3 bucket, or a directory. {@link Buckets#open} creates one.
  *
- * <p>A name is relative to the prefix. It consists of parts with {@code /} between them. No part is empty or starts
- * with a dot. Listings are sorted by the names' bytes in UTF-8.
+ * <p>An object's name is relative to the prefix, and consists of components separated by {@code /}. No component is
+ * empty or starts with a dot. Listings are sorted by the names' UTF-8 bytes.
  *
- * <p>Every call ends within a time limit. A failure is an {@link IOException} that names the object and no secret.
+ * <p>Every call ends within a time limit. A failure is an {@link IOException} whose message names the object, and
+ * contains no secret.
  *
- * <p>Threading: all methods may be called from any thread.
+ * <p>Thread-safe.
  */
 public interface Bucket {
-    /** Where the objects are, for messages. */
+    /** Returns the bucket's URL or directory path, for messages. */
     String url();
 
     /**
-     * What identifies this bucket, however its URL is spelt: the real path of a directory, or the URL with its
-     * endpoint. {@link BucketLocations} compares these.
+     * Returns a canonical identifier of this bucket, however its URL is spelt: the real path of a directory, or the URL
+     * with its endpoint. {@link BucketLocations} compares such identifiers.
      */
     default String location() {
         return url();
     }
 
     /**
-     * A view for a writer that must notice when the bucket's disk is unmounted. The mount point then looks like an
-     * empty bucket: reads find nothing, deletes succeed, and writes fill the wrong disk. So the view runs a guard
-     * before it stores a file and after each call, and fails if the guard does. An object store needs no guard.
+     * Returns a view that detects when the bucket's disk is unmounted. The mount point then looks like an empty bucket:
+     * reads find nothing, deletes succeed, and writes fill the wrong disk. The view therefore runs the guard before it
+     * stores a file, after each write, delete and listing, and when a read finds nothing. It fails if the guard does.
+     * An object store needs no guard, and returns itself.
      */
     default Bucket guardedBy(Guard guard) {
         return this;
     }
 
     /**
-     * Stores an object durably, unless the name is taken. A call that failed may have stored it; repeating it is safe.
+     * Stores an object durably, unless the name exists (a conditional write). A failed call may still have stored the
+     * object, and is safe to repeat.
      *
-     * @param lockedUntil until when nobody can delete this version (S3 Object Lock in compliance mode), or null. A
-     *     directory refuses it
-     * @return true if the name now has this content; false if it has other content, which stays
+     * @param lockedUntil until when nobody can delete this version (S3 Object Lock in compliance mode), or null for no
+     *     lock. A directory rejects locks
+     * @return true if the name now has this content; false if it has other content, which is kept
      */
     boolean put(String name, byte[] content, @Nullable Instant lockedUntil) throws IOException;
 
-    /** Stores an object without a lock. */
+    /**
+     * Stores an object without an object lock, unless the name exists. Returns whether the name now has this content.
+     */
     default boolean put(String name, byte[] content) throws IOException {
         return put(name, content, null);
     }
@@ -54,9 +59,9 @@ public interface Bucket {
     /**
      * Reads an object.
      *
-     * @param version an id from {@link #versions}, or null for the current version
-     * @param limit a larger object is a failure
-     * @return null if there is no such object or version
+     * @param version a version id from {@link #versions}, or null for the current version
+     * @param limit the maximum size in bytes; a larger object causes an exception
+     * @return the content, or null if there is no such object or version
      */
     default byte @Nullable [] get(String name, @Nullable String version, int limit) throws IOException {
         Content found = read(name, version, limit);
@@ -67,18 +72,24 @@ public interface Bucket {
         return found == null ? null : found.bytes();
     }
 
-    /** As {@link #get}, with the lock. A larger object is no failure here. */
+    /**
+     * Reads an object and the expiry of its lock. Returns null if there is no such object or version. For an object of
+     * more than {@code limit} bytes, the result has no content.
+     */
     @Nullable
     Content read(String name, @Nullable String version, int limit) throws IOException;
 
     /**
-     * Reads {@code length} bytes of an object, or fewer where it ends.
+     * Reads {@code length} bytes of an object from {@code offset} on, or fewer if the object ends earlier.
      *
-     * @return null if there is no such object or version
+     * @return the bytes, or null if there is no such object or version
      */
     byte @Nullable [] readRange(String name, @Nullable String version, long offset, int length) throws IOException;
 
-    /** Reads the current version of an object, or returns null. */
+    /**
+     * Reads the current version of an object, or returns null if there is none. Throws if it has more than
+     * {@code limit} bytes.
+     */
     default byte @Nullable [] get(String name, int limit) throws IOException {
         return get(name, null, limit);
     }
@@ -92,22 +103,30 @@ public interface Bucket {
     List<String> list(String prefix, String after, int limit) throws IOException;
 
     /**
-     * Visits every version of the objects whose names start with {@code prefix}, also those that a later write or a
-     * delete hides. They come by name, and those with content newest first.
+     * Visits every version of the objects whose names start with {@code prefix}, including those that a later write or
+     * a delete marker hides. The versions are sorted by name, and those with content newest first.
      */
     default void versions(String prefix, Visitor visitor) throws IOException {
         versions(prefix, "", visitor);
     }
 
-    /** Likewise, for the names after {@code after}. The earlier ones cost no request. */
+    /**
+     * Visits every version of the objects whose names start with {@code prefix} and follow {@code after}. Skipping the
+     * earlier names costs no request.
+     */
     void versions(String prefix, String after, Visitor visitor) throws IOException;
 
-    /** Likewise, for a visitor that will probably end the listing after {@code expected} versions, by throwing. */
+    /**
+     * Visits every version of the objects whose names start with {@code prefix} and follow {@code after}.
+     *
+     * @param expected a hint for the page size: the visitor will probably stop the listing, by throwing, after this
+     *     many versions
+     */
     default void versions(String prefix, String after, int expected, Visitor visitor) throws IOException {
         versions(prefix, after, visitor);
     }
 
-    /** All versions of one object, in the order of {@link #versions}. */
+    /** Returns all versions of one object, those with content newest first. */
     default List<Version> versionsOf(String name) throws IOException {
         List<Version> found = new ArrayList<>();
         versions(name, version -> {
@@ -119,46 +138,48 @@ public interface Bucket {
     }
 
     /**
-     * Locks a version at least until a time, in compliance mode.
+     * Extends a version's object lock, in compliance mode, to at least the given time.
      *
-     * @param version null for the current version
-     * @throws RefusedException if the version or the right is missing, or the bucket cannot lock
+     * @param version the version id, or null for the current version
+     * @throws RefusedException if the version does not exist, the permission is missing, or the bucket does not support
+     *     locks
      */
     void renewLock(String name, @Nullable String version, Instant until) throws IOException;
 
     /**
-     * Deletes versions with few requests. One that does not exist is no failure.
+     * Deletes object versions in batches. A version that does not exist is ignored.
      *
-     * @return those that a lock or a missing right protects. S3 does not say which of the two
+     * @return the versions that were not deleted, because of an object lock or a missing permission. S3 does not say
+     *     which
      */
     List<Version> deleteVersions(List<Version> versions) throws IOException;
 
     /**
-     * Tests whether the store encrypts a new object as the URL asks, lists its versions, and deletes them. No listing
-     * shows that object.
+     * Tests whether the store encrypts a new object as the URL requests, lists its versions, and deletes them. The test
+     * object never appears in this interface's listings.
      *
-     * @param prefix where to write the object; ends with a slash
-     * @return what is wrong and what to do about it, or null
-     * @throws IOException if the test has no result
+     * @param prefix where to write the test object; ends with a slash
+     * @return a description of the problem and its remedy, or null if the test has passed
+     * @throws IOException if the test could not be completed
      */
     @Nullable
     String selfTest(String prefix) throws IOException;
 
     /**
-     * Deletes all versions of an object. An object that does not exist is no failure.
+     * Deletes all versions of an object. Does nothing if the object does not exist.
      *
-     * @throws RefusedException if a lock or a missing right protects a version
+     * @throws RefusedException if an object lock or a missing permission prevents deleting a version
      */
     void delete(String name) throws IOException;
 
     /**
-     * One version of an object.
+     * One version of an object, as a listing describes it.
      *
-     * @param id for {@link #get}
-     * @param deleteMarker whether it has no content, and only hides the versions before it
-     * @param time when it was written, by the clock of the bucket; null in a directory
-     * @param size in bytes
-     * @param latest whether no other version hides it
+     * @param id the version id, which {@link #get} accepts
+     * @param deleteMarker whether the version has no content, and only hides the earlier versions
+     * @param time when the version was written, by the bucket's clock; null in a directory
+     * @param size the size in bytes
+     * @param latest whether this is the current version
      */
     record Version(
             String name,
@@ -169,25 +190,29 @@ public interface Bucket {
             boolean latest) {}
 
     /**
-     * What a version holds.
+     * The content and lock of an object version.
      *
-     * @param bytes null if there are more than the limit
-     * @param lockedUntil when its lock in compliance mode ends. Null without one, or without the right to see it
+     * @param bytes the content, or null if it exceeds the requested limit
+     * @param lockedUntil when the version's object lock in compliance mode expires; null if there is none, or the
+     *     permission to read it is missing
      */
     @SuppressWarnings("ArrayRecordComponent") // never compared
     record Content(byte @Nullable [] bytes, @Nullable Instant lockedUntil) {}
 
-    /** Throws if the objects that the bucket is known to have are gone. It must use the bucket without the guard. */
+    /**
+     * A check that throws if objects that the bucket is known to have are gone, as after an unmount. It must access the
+     * bucket directly, not through the guarded view.
+     */
     interface Guard {
         void check() throws IOException;
     }
 
-    /** Takes the versions of a listing. It may call the bucket. */
+    /** Receives the versions of a listing. It may call the bucket. */
     interface Visitor {
         void visit(Version version) throws IOException;
     }
 
-    /** The bucket refused the request (HTTP status 4xx), or does not implement it. Asking again does not help. */
+    /** Thrown if the bucket rejects a request (HTTP status 4xx), or does not implement it. Retrying does not help. */
     final class RefusedException extends IOException {
         private final boolean denied;
         private final boolean archived;
@@ -202,7 +227,10 @@ public interface Bucket {
             this.archived = archived;
         }
 
-        /** The refusal to read an object of an archive class. It adds the cure to the message. */
+        /**
+         * Returns the exception for reading an object in an archive storage class, with the remedy appended to the
+         * message.
+         */
         public static RefusedException archived(String message) {
             return new RefusedException(
                     message + ". The object is in an archive class, such as Glacier. Restore it from the archive,"
@@ -211,20 +239,22 @@ public interface Bucket {
                     true);
         }
 
-        /** Returns only if the object must be restored from an archive before it can be read. */
+        /** Rethrows this exception, unless its cause is that the object is in an archive storage class. */
         public void rethrowUnlessArchived() throws RefusedException {
             if (!archived) {
                 throw this;
             }
         }
 
-        /** Whether the credentials are valid, but a missing right or a lock forbids the request. */
+        /**
+         * Returns whether the credentials are valid, but a missing permission or an object lock forbids the request.
+         */
         public boolean isDenied() {
             return denied;
         }
     }
 
-    /** The bucket is busy, slow or out of reach. The same call may succeed later. */
+    /** Thrown if the bucket is overloaded, slow or unreachable. The same call may succeed later. */
     final class UnavailableException extends IOException {
         public UnavailableException(String message) {
             super(message);

@@ -6,23 +6,26 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 
 /**
- * Decides whether two locations are the same bucket, so that nobody is told to delete a backup that is in use under
- * another name. A location is the result of {@link Bucket#location}, or of {@link Bucket#url}, which releases up to
- * 0.6.0 have stored instead.
+ * Decides whether two locations denote the same bucket, so that an operator is never advised to delete a backup that is
+ * in use under another name. A location is the result of {@link Bucket#location}, or of {@link Bucket#url}, which
+ * releases up to 0.6.0 store instead.
  *
- * <p>Threading: any thread. Comparing two different paths reads the file system.
+ * <p>Thread-safe. Comparing two different paths accesses the file system.
  */
 public final class BucketLocations {
     /** Separates the URL from the endpoint in the location of an S3 bucket. */
     static final String ENDPOINT = "?endpoint=";
 
-    /** Linux follows as many symbolic links before it reports a loop. */
+    /** The most symbolic links that are followed in a path. Linux has the same limit before it reports a loop. */
     private static final int LINKS_MAX = 40;
 
     public enum Relation {
         SAME,
         DIFFERENT,
-        /** Two endpoints may be names of one server, and a directory may be out of reach. */
+        /**
+         * The locations may or may not be the same: two endpoints can be names of one server, and a directory can be
+         * inaccessible.
+         */
         UNKNOWN
     }
 
@@ -32,7 +35,7 @@ public final class BucketLocations {
         return !one.isEmpty() && !other.isEmpty() && compare(one, other) == Relation.SAME;
     }
 
-    /** Compares a location with that of a bucket that is in use. Neither may be empty. */
+    /** Compares a location with that of a bucket that is in use. Neither string may be empty. */
     public static Relation compare(String location, String inUse) {
         if (location.equals(inUse)) {
             return Relation.SAME;
@@ -63,7 +66,10 @@ public final class BucketLocations {
         }
     }
 
-    /** Whether deleting everything at one location may delete the objects at another one. */
+    /**
+     * Returns whether {@code inner} may lie inside {@code outer}, so that deleting everything at {@code outer} would
+     * delete its objects too.
+     */
     public static boolean mayContain(String outer, String inner) {
         if (Buckets.isUrl(outer) || Buckets.isUrl(inner)) {
             return withoutEndpoint(inner).startsWith(withoutEndpoint(outer) + "/");
@@ -86,7 +92,10 @@ public final class BucketLocations {
         return endpoint < 0 ? location : location.substring(0, endpoint);
     }
 
-    /** As {@link Path#toRealPath}, but the path need not exist, because its disk may not be mounted. */
+    /**
+     * Resolves symbolic links like {@link Path#toRealPath}, but also accepts a path that does not exist, because its
+     * disk may be unmounted.
+     */
     static Path realPath(Path path) {
         return realPath(path.toAbsolutePath(), LINKS_MAX);
     }

@@ -12,11 +12,12 @@ import java.util.regex.Pattern;
 /**
  * Opens a {@link Bucket} by its URL: {@code s3://BUCKET/PREFIX}, or the path of a directory.
  *
- * <p>An S3 URL may end with {@code ?endpoint=URL&region=NAME&profile=NAME&timeout=SECONDS&kms_key=KEY}. What it does
- * not say comes from the variables and files of the AWS tools. Only an S3 URL loads the AWS SDK.
+ * <p>An S3 URL may end with {@code ?endpoint=URL&region=NAME&profile=NAME&timeout=SECONDS&kms_key=KEY}. Settings that
+ * the URL omits come from the environment variables and profile files of the AWS tools. Only an S3 URL loads the AWS
+ * SDK.
  */
 public final class Buckets {
-    /** The order of listings. */
+    /** The order of object names in listings: by their UTF-8 bytes, as in S3. */
     static final Comparator<String> ORDER = Comparator.comparing(name -> name.getBytes(UTF_8), Arrays::compareUnsigned);
 
     private static final Pattern SCHEME = Pattern.compile("(?s)[A-Za-z][A-Za-z0-9+.-]+://.*");
@@ -24,15 +25,15 @@ public final class Buckets {
 
     private Buckets() {}
 
-    /** Whether the text is a URL, and not the path of a directory. */
+    /** Returns whether the string is a URL, rather than the path of a directory. */
     public static boolean isUrl(String text) {
         return SCHEME.matcher(text).matches();
     }
 
     /**
-     * Checks the form of a URL. Reads no file and sends nothing.
+     * Checks the syntax of a bucket's URL or path. Reads no file and sends no request.
      *
-     * @throws IllegalArgumentException with a message for the user
+     * @throws IllegalArgumentException if it is invalid, with a message for the user
      */
     public static void check(String url) {
         if (isUrl(url)) {
@@ -43,11 +44,11 @@ public final class Buckets {
     }
 
     /**
-     * Opens a bucket. Sends nothing yet, so missing credentials are a failure of the first call.
+     * Opens a bucket. Sends no request yet, so missing credentials only make the first call fail.
      *
      * @param variables the environment variables of the process
-     * @throws IllegalArgumentException if the URL has the wrong form
-     * @throws IllegalStateException if it needs the AWS SDK, and the program lacks that
+     * @throws IllegalArgumentException if the URL is malformed
+     * @throws IllegalStateException if it is an S3 URL, and the AWS SDK is not on the class path
      */
     public static Bucket open(String url, Map<String, String> variables) {
         check(url);
@@ -58,12 +59,15 @@ public final class Buckets {
         return isUrl(url) ? new S3Bucket(S3Url.parse(url), variables) : directory(Environment.system(), Path.of(url));
     }
 
-    /** Opens a directory as a bucket. The first {@code put} creates it. */
+    /** Opens a directory as a bucket. The first {@code put} creates the directory if necessary. */
     public static Bucket directory(Environment environment, Path directory) {
         return new DirectoryBucket(environment, directory.toAbsolutePath());
     }
 
-    /** Whether a file's name is that of an interrupted write to a {@link #directory}. */
+    /**
+     * Returns whether a file name is that of a temporary file, which an interrupted write to a {@link #directory}
+     * bucket leaves behind.
+     */
     public static boolean isUnfinished(String fileName) {
         return fileName.startsWith(DirectoryBucket.UNFINISHED);
     }

@@ -20,7 +20,10 @@ import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import org.jspecify.annotations.Nullable;
 
-/** A directory with one file for each object. A file gets its name when it is complete and synced. */
+/**
+ * A bucket stored in a directory, with one file for each object. An object is written to a temporary file and synced,
+ * and only then gets its name. There are no versions or object locks.
+ */
 final class DirectoryBucket implements Bucket {
     static final String UNFINISHED = ".unfinished-";
     private static final String ONLY_VERSION = "null";
@@ -29,7 +32,10 @@ final class DirectoryBucket implements Bucket {
     private final FileSystem files;
     private final Path root;
 
-    /** Writes share it. A delete has it alone, because it removes unfinished files and empty directories. */
+    /**
+     * Writes take the shared lock. A delete takes the exclusive lock, because it also removes temporary files and empty
+     * directories.
+     */
     private final ReadWriteLock lock;
 
     private final Guard guard;
@@ -51,7 +57,8 @@ final class DirectoryBucket implements Bucket {
     }
 
     /**
-     * Runs file operations. The guard's failure replaces their result or their failure, which an unmount has caused.
+     * Runs file operations, and then the guard. If the guard fails, its exception replaces their result or exception,
+     * which an unmount makes meaningless.
      */
     private <T extends @Nullable Object> T guarded(FileOperations<T> operations) throws IOException {
         T result;
@@ -110,7 +117,7 @@ final class DirectoryBucket implements Bucket {
         return new RefusedException(root + " is a directory, which cannot lock objects. Use an S3 bucket", false);
     }
 
-    /** A directory has no versions, locks or encryption that could be wrong. */
+    /** Always passes, because a directory has no versions, locks or encryption that could be misconfigured. */
     @Override
     public @Nullable String selfTest(String prefix) {
         return null;
@@ -132,13 +139,14 @@ final class DirectoryBucket implements Bucket {
         Path unfinished = file.resolveSibling(UNFINISHED + UUID.randomUUID());
         try {
             try (WritableFile out = files.create(unfinished)) {
-                // If the disk was unmounted before this point, the file is in the mount point, and stays empty. If
-                // that happens later, the link fails, because the mount point lacks this file.
+                // If the disk was unmounted before this check, the temporary file is in the mount point, and stays
+                // empty. If it is unmounted later, the link below fails, because the mount point lacks this file.
                 guard.check();
                 out.write(0, content, 0, content.length);
                 out.sync();
             }
-            // Only a link fails if the name is taken. Without links, a second writer could come in between.
+            // A hard link fails atomically if the name exists, which a rename does not. On a file system without links,
+            // the fallback can race with a second writer.
             if (!files.link(unfinished, file)) {
                 if (files.exists(file)) {
                     return false;
@@ -207,7 +215,12 @@ final class DirectoryBucket implements Bucket {
         }
     }
 
-    /** @param directory empty, or ends with a slash */
+    /**
+     * Adds the matching object names below a directory to {@code names}, in listing order, until there are
+     * {@code limit}.
+     *
+     * @param directory the path relative to the root, ending with a slash; empty for the root
+     */
     private void collect(String directory, String prefix, String after, int limit, List<String> names)
             throws IOException {
         List<String> children = new ArrayList<>();
@@ -264,7 +277,10 @@ final class DirectoryBucket implements Bucket {
         return List.of();
     }
 
-    /** Also deletes what interrupted writes have left in the same directories, because it may be the same content. */
+    /**
+     * Deletes objects, and all temporary files of interrupted writes in the same directories, because those may have
+     * the same content.
+     */
     private void deleteFiles(List<String> names) throws IOException {
         Set<Path> named = new TreeSet<>();
         names.forEach(name -> named.add(root.resolve(Buckets.checkName(name))));
@@ -279,7 +295,10 @@ final class DirectoryBucket implements Bucket {
         }
     }
 
-    /** Returns whether the directory has existed. */
+    /**
+     * Deletes the named files and all temporary files in one directory, and then the directories that have become
+     * empty. Returns whether the directory existed.
+     */
     private boolean deleteIn(Path directory, Set<Path> named) throws IOException {
         if (!files.isDirectory(directory)) {
             return false;

@@ -41,18 +41,24 @@ import software.amazon.awssdk.services.s3.model.ServerSideEncryption;
 import software.amazon.awssdk.utils.Md5Utils;
 import software.amazon.awssdk.utils.StringUtils;
 
-/** A prefix of an S3 bucket. */
+/** A {@link Bucket} that consists of the objects below one prefix of an S3 bucket. */
 final class S3Bucket implements Bucket {
     private static final int PAGE = 1000;
     private static final int PAGES_MAX = 100_000;
 
-    /** No name of {@link #put} starts with a dot, so listings leave these objects out. */
+    /** The name prefix of the self-test's objects. No valid object name starts with a dot, so listings omit them. */
     private static final String SELF_TEST = ".self-test-";
 
-    /** Any other 404 is about the bucket, or comes from a server that is not S3. */
+    /**
+     * The S3 error codes that mean that an object does not exist. Any other 404 concerns the bucket, or comes from a
+     * server that is not S3.
+     */
     private static final Set<String> ABSENT = Set.of("NoSuchKey", "NoSuchVersion");
 
-    /** Every delete names a version. Amazon's API reference demands both actions for that. */
+    /**
+     * The IAM actions needed to delete. Every delete specifies a version, for which Amazon's API reference requires
+     * both.
+     */
     private static final String DELETE_PERMISSIONS = "s3:DeleteObject and s3:DeleteObjectVersion";
 
     private final S3Url url;
@@ -94,13 +100,13 @@ final class S3Bucket implements Bucket {
             if (S3Connection.status(e) != 412) {
                 throw e;
             }
-            // An earlier attempt may have stored it, and lost the answer.
+            // The name exists, but an earlier attempt whose response was lost may have stored this very content.
             return Arrays.equals(download(name, null, content.length).bytes(), content);
         }
     }
 
     private PutObjectResponse upload(String name, byte[] content, PutObjectRequest.Builder request) throws IOException {
-        // A bucket with Object Lock refuses a write without a checksum.
+        // A bucket with Object Lock rejects a write without a checksum.
         request.bucket(url.bucket()).key(key(name)).contentMD5(Md5Utils.md5AsBase64(content));
         if (kmsKey != null) {
             request.serverSideEncryption(ServerSideEncryption.AWS_KMS).ssekmsKeyId(kmsKey);
@@ -108,7 +114,7 @@ final class S3Bucket implements Bucket {
         RequestBody body = RequestBody.fromContentProvider(
                 () -> new ByteArrayInputStream(content), content.length, "application/octet-stream");
         PutObjectRequest put = request.build();
-        // The bucket's default encryption can use KMS too.
+        // Always mention KMS, because the bucket's default encryption can use it too.
         String permissions = "s3:PutObject" + (put.objectLockMode() == null ? "" : " and s3:PutObjectRetention")
                 + ", and with KMS encryption kms:GenerateDataKey";
         return connection.call("PUT " + url + "/" + name, permissions, s3 -> s3.putObject(put, body));
@@ -148,17 +154,26 @@ final class S3Bucket implements Bucket {
         }
     }
 
-    /** @param version null for the current version */
+    /**
+     * Returns the IAM actions that a read needs, for an error message.
+     *
+     * @param version the version id, or null for the current version
+     */
     private static String readPermissions(@Nullable String version) {
         return (version == null ? "s3:GetObject" : "s3:GetObjectVersion")
                 + ", with KMS encryption kms:Decrypt, and for a missing object s3:ListBucket";
     }
 
-    /** @param skipped the bytes before the range, if the server has ignored it and sends the whole object */
+    /**
+     * Reads the requested range from a response body.
+     *
+     * @param skipped the number of bytes to skip first, which is not 0 if the server has ignored the range and sends
+     *     the whole object
+     */
     private static byte[] range(InputStream body, long skipped, int length) {
         try (body) {
             byte[] bytes = body.skip(skipped) < skipped ? new byte[0] : body.readNBytes(length);
-            body.read(); // The connection is used again only if its answer was read to the end.
+            body.read(); // The connection is reused only if the response is read to its end.
             return bytes;
         } catch (IOException e) {
             throw RetryableException.create("the answer broke off", e);
@@ -180,7 +195,10 @@ final class S3Bucket implements Bucket {
                         (head, body) -> new Content(bytes(body, head.contentLength(), limit), lockedUntil(head))));
     }
 
-    /** Returns null if there are more than the limit. A known length saves a second copy in the heap. */
+    /**
+     * Reads a response body, or returns null if it has more than {@code limit} bytes. A known {@code length} avoids a
+     * second copy in the heap.
+     */
     private static byte @Nullable [] bytes(InputStream body, @Nullable Long length, int limit) {
         try (body) {
             if (length != null && length > limit) {
@@ -196,7 +214,10 @@ final class S3Bucket implements Bucket {
         }
     }
 
-    /** Whoever has the right can lift a lock in governance mode, or a legal hold. */
+    /**
+     * Returns the expiry of an object lock in compliance mode, or null. A lock in governance mode or an S3 legal hold
+     * does not count, because a privileged user can lift it.
+     */
     private static @Nullable Instant lockedUntil(GetObjectResponse head) {
         return head.objectLockMode() == ObjectLockMode.COMPLIANCE ? head.objectLockRetainUntilDate() : null;
     }
@@ -215,7 +236,7 @@ final class S3Bucket implements Bucket {
                             .retention(lock -> lock.mode(ObjectLockRetentionMode.COMPLIANCE)
                                     .retainUntilDate(end))));
         } catch (RefusedException e) {
-            // S3 also refuses to shorten a lock.
+            // S3 also rejects shortening a lock, so check whether the existing one lasts long enough.
             Instant locked = download(name, version, 0).lockedUntil();
             if (locked == null || locked.isBefore(end)) {
                 throw e;
@@ -231,7 +252,8 @@ final class S3Bucket implements Bucket {
                 .startAfter(after.isEmpty() ? null : key(after));
         List<String> names = new ArrayList<>();
         for (int pages = 0; pages < PAGES_MAX; pages++) {
-            // In a bucket with versions, SeaweedFS repeats the name after which it should begin.
+            // Request one extra name: in a versioned bucket, SeaweedFS also returns the name after which it should
+            // start.
             request.maxKeys(Math.min(PAGE - 1, limit - names.size()) + 1);
             ListObjectsV2Response page = page(
                     "s3:ListBucket",
@@ -263,7 +285,10 @@ final class S3Bucket implements Bucket {
         throw endless();
     }
 
-    /** Leaves out what {@link #put} cannot have written, such as the folder that a console has made. */
+    /**
+     * Visits the object versions after a name. Omits names that {@link #put} cannot have written, such as a folder
+     * created in a web console.
+     */
     @Override
     public void versions(String prefix, String after, Visitor visitor) throws IOException {
         versions(prefix, after, PAGE, visitor);
@@ -278,7 +303,11 @@ final class S3Bucket implements Bucket {
         });
     }
 
-    /** @param firstPage how many versions the first request asks for */
+    /**
+     * Visits the object versions after a name, including those with invalid names.
+     *
+     * @param firstPage how many versions to request in the first page
+     */
     private void allVersions(String prefix, String after, int firstPage, Visitor visitor) throws IOException {
         ListObjectVersionsRequest.Builder request = ListObjectVersionsRequest.builder()
                 .bucket(url.bucket())
@@ -330,7 +359,7 @@ final class S3Bucket implements Bucket {
         return given == null || given.isEmpty() ? "null" : given;
     }
 
-    /** Empty for a key that was not asked for. */
+    /** Converts an S3 key to an object name. Returns an empty string if the key lacks the requested prefix. */
     private String name(@Nullable String key, String prefix) {
         return key != null && key.startsWith(key(prefix))
                 ? key.substring(url.prefix().length())
@@ -342,7 +371,9 @@ final class S3Bucket implements Bucket {
     }
 
     /**
-     * A name can have characters that XML cannot. Servers differ in how they escape names, so that is asked for last.
+     * Requests one page of a listing, and repeats the request with URL-encoded names if the response is invalid XML.
+     * Names can contain characters that XML cannot, but servers differ in how they encode them, so encoding is only the
+     * fallback.
      */
     private <T> T page(String permission, BiFunction<S3Client, @Nullable EncodingType, T> request) throws IOException {
         try {
@@ -358,7 +389,7 @@ final class S3Bucket implements Bucket {
     @Override
     public void delete(String name) throws IOException {
         List<Version> versions = versionsOf(Buckets.checkName(name));
-        // Oldest first, so that an interrupted delete uncovers no older content.
+        // Delete the oldest version first, so that an interrupted delete exposes no older content.
         for (int i = versions.size() - 1; i >= 0; i--) {
             deleteVersion(versions.get(i));
         }
@@ -382,16 +413,16 @@ final class S3Bucket implements Bucket {
 
     @Override
     public List<Version> deleteVersions(List<Version> versions) throws IOException {
-        List<Version> refused = new ArrayList<>();
+        List<Version> rejected = new ArrayList<>();
         for (int from = 0; from < versions.size(); from += PAGE) {
             List<Version> batch = versions.subList(from, Math.min(versions.size(), from + PAGE));
             try {
-                refused.addAll(deleteBatch(batch));
+                rejected.addAll(deleteBatch(batch));
             } catch (RefusedException e) {
-                refused.addAll(deleteEach(batch));
+                rejected.addAll(deleteEach(batch));
             }
         }
-        return refused;
+        return rejected;
     }
 
     private List<Version> deleteBatch(List<Version> batch) throws IOException {
@@ -408,35 +439,39 @@ final class S3Bucket implements Bucket {
                         s3 -> s3.deleteObjects(request -> request.bucket(url.bucket())
                                 .delete(all -> all.objects(objects).quiet(true))))
                 .errors();
-        List<Version> refused = new ArrayList<>();
+        List<Version> rejected = new ArrayList<>();
         for (S3Error error : errors) {
-            List<Version> meant = batch.stream()
+            List<Version> matching = batch.stream()
                     .filter(each -> key(each.name()).equals(error.key()))
                     .filter(each ->
                             StringUtils.isEmpty(error.versionId()) || each.id().equals(error.versionId()))
                     .toList();
-            refused.addAll("AccessDenied".equals(error.code()) && meant.size() == 1 ? meant : deleteEach(meant));
+            rejected.addAll(
+                    "AccessDenied".equals(error.code()) && matching.size() == 1 ? matching : deleteEach(matching));
         }
-        return refused.stream().distinct().toList();
+        return rejected.stream().distinct().toList();
     }
 
     private List<Version> deleteEach(List<Version> versions) throws IOException {
-        List<Version> refused = new ArrayList<>();
+        List<Version> rejected = new ArrayList<>();
         for (Version version : versions) {
             try {
                 deleteVersion(version);
             } catch (RefusedException e) {
-                // Some stores call the delete of a locked version an invalid request.
+                // Some stores report the delete of a locked version as InvalidRequest.
                 if (!e.isDenied() && !S3Connection.code(e).equals("InvalidRequest")) {
                     throw e;
                 }
-                refused.add(version);
+                rejected.add(version);
             }
         }
-        return refused;
+        return rejected;
     }
 
-    /** Each test has an object of its own, because that of an earlier one may be locked for years. */
+    /**
+     * Writes, lists and deletes a test object. Each test uses a new name, because an earlier test's object may be
+     * locked for years.
+     */
     @Override
     public @Nullable String selfTest(String prefix) throws IOException {
         String name = prefix + SELF_TEST + UUID.randomUUID();
@@ -454,9 +489,9 @@ final class S3Bucket implements Bucket {
         if (versions.isEmpty()) {
             return unlisted;
         }
-        List<Version> left = deleteEach(versions);
-        allVersions(name, "", PAGE, left::add);
-        if (!left.isEmpty()) {
+        List<Version> remaining = deleteEach(versions);
+        allVersions(name, "", PAGE, remaining::add);
+        if (!remaining.isEmpty()) {
             return url + " does not delete a new object below " + prefix + ", so erased values would stay in it. Remove"
                     + " the default retention of the bucket, and allow " + DELETE_PERMISSIONS;
         }

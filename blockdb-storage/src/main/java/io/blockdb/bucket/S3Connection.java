@@ -40,13 +40,14 @@ import software.amazon.awssdk.services.s3.model.S3Exception;
 import software.amazon.awssdk.utils.ThreadFactoryBuilder;
 
 /**
- * Calls the AWS SDK, with limits on the time and size of each answer. Turns its failures into those of {@link Bucket}.
+ * Calls the AWS SDK, with limits on the duration and size of each response. Translates the SDK's exceptions into those
+ * of {@link Bucket}.
  */
 final class S3Connection {
     private static final int ATTEMPTS = 3;
     private static final int DOCUMENT_BYTES_MAX = 8 << 20;
 
-    /** Shared, so that a client owns nothing that must be closed. */
+    /** Runs the SDK's request timeouts. It is shared, so that an S3 client owns nothing that must be closed. */
     private static final ScheduledExecutorService TIMEOUTS =
             Executors.newSingleThreadScheduledExecutor(new ThreadFactoryBuilder()
                     .threadNamePrefix("s3-timeouts")
@@ -57,7 +58,11 @@ final class S3Connection {
     private final Map<String, String> variables;
     private @Nullable Configured configured;
 
-    /** @param endpoint for messages */
+    /**
+     * An S3 client, and the settings from which it was built.
+     *
+     * @param endpoint describes the endpoint, for messages
+     */
     record Configured(AwsSettings settings, AwsCredentialsProvider credentials, S3Client client, String endpoint) {}
 
     S3Connection(S3Url url, Map<String, String> variables) {
@@ -65,7 +70,10 @@ final class S3Connection {
         this.variables = Map.copyOf(variables);
     }
 
-    /** Reads the files each time, so that they can be replaced while a server runs. Sends nothing. */
+    /**
+     * Returns a client for the current settings. Rereads the AWS profile files on each call, so that they can be
+     * replaced while a server runs. Sends no request.
+     */
     synchronized Configured configure() throws IOException {
         try {
             AwsSettings settings = AwsSettings.read(url.options(), variables);
@@ -84,7 +92,10 @@ final class S3Connection {
         }
     }
 
-    /** As {@link AwsSettings#storeEndpoint}, without building a client. Null if the settings are wrong. */
+    /**
+     * Returns the normalised endpoint ({@link AwsSettings#storeEndpoint}) without building a client, or null if the
+     * settings are invalid.
+     */
     @Nullable
     String storeEndpoint() {
         try {
@@ -94,15 +105,18 @@ final class S3Connection {
         }
     }
 
-    /** Many other stores than Amazon's lack the newer checksums, bodies in chunks, and a host name for each bucket. */
+    /**
+     * Builds the S3 client. It avoids the newer checksums, chunked bodies and, with a custom endpoint, a host name per
+     * bucket, because many stores other than Amazon's lack them.
+     */
     private S3Client build(AwsSettings settings, AwsCredentialsProvider credentials) throws IOException {
         S3EndpointProvider endpoints = S3EndpointProvider.defaultProvider();
         S3ClientBuilder builder = S3Client.builder()
                 .httpClient(AwsHttpService.client(settings.authorities(), url.timeout()))
                 .credentialsProvider(credentials)
                 .region(settings.region())
-                .endpointProvider(asked -> endpoints.resolveEndpoint(asked.toBuilder()
-                        .forcePathStyle(asked.endpoint() != null)
+                .endpointProvider(parameters -> endpoints.resolveEndpoint(parameters.toBuilder()
+                        .forcePathStyle(parameters.endpoint() != null)
                         .build()))
                 .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
                 .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
@@ -115,13 +129,16 @@ final class S3Connection {
                         .addExecutionInterceptor(new DocumentCheck())
                         .retryStrategy(AwsRetryStrategy.standardRetryStrategy().toBuilder()
                                 .maxAttempts(ATTEMPTS)
-                                .retryOnException(e -> e instanceof S3Exception answer && isTransient(answer))
+                                .retryOnException(e -> e instanceof S3Exception response && isTransient(response))
                                 .build()));
         settings.endpoint().ifPresent(builder::endpointOverride);
         return builder.build();
     }
 
-    /** The SDK reads a document of any size, and takes one of another kind for an empty listing. */
+    /**
+     * Limits the size of XML responses, and checks their root element. The SDK itself would read a document of any
+     * size, and would treat one of another kind as an empty listing.
+     */
     private static final class DocumentCheck implements ExecutionInterceptor {
         private static final Map<Class<?>, String> ROOTS = Map.of(
                 ListObjectsV2Request.class, "ListBucketResult",
@@ -152,9 +169,9 @@ final class S3Connection {
     }
 
     /**
-     * Sends a request. The cause of a failure is the exception of the SDK.
+     * Sends a request. If it fails, the cause of the thrown exception is the SDK's exception.
      *
-     * @param what the request, for messages
+     * @param what describes the request, for messages
      * @param permissions the IAM actions that the request needs, for the message after {@code AccessDenied}
      */
     <T> T call(String what, String permissions, Function<S3Client, T> request) throws IOException {
@@ -162,7 +179,8 @@ final class S3Connection {
         try {
             now.credentials().resolveCredentials();
         } catch (RuntimeException e) {
-            // The chain of the SDK names all its sources twice before it gives their reasons.
+            // Strip the start of the message, in which the SDK's provider chain lists all its providers twice before
+            // their errors.
             String reasons = String.valueOf(e.getMessage()).replaceFirst("(?s).*?\\]\\) : ", "");
             throw new IOException(
                     "there are no credentials for " + url + ". Set AWS_ACCESS_KEY_ID and"
@@ -181,17 +199,17 @@ final class S3Connection {
     }
 
     private IOException failure(String what, String permissions, RuntimeException e) {
-        if (e instanceof S3Exception answer) {
-            String message = what + " failed with status " + answer.statusCode() + detail(code(answer))
-                    + detail(answer.awsErrorDetails().errorMessage());
-            if (isTransient(answer)) {
+        if (e instanceof S3Exception response) {
+            String message = what + " failed with status " + response.statusCode() + detail(code(response))
+                    + detail(response.awsErrorDetails().errorMessage());
+            if (isTransient(response)) {
                 return new Bucket.UnavailableException(message);
-            } else if (code(answer).equals("InvalidObjectState")) {
+            } else if (code(response).equals("InvalidObjectState")) {
                 return Bucket.RefusedException.archived(message);
-            } else if (code(answer).equals("AccessDenied")) {
+            } else if (code(response).equals("AccessDenied")) {
                 return new Bucket.RefusedException(message + ". This request needs " + permissions, true);
             }
-            return answer.statusCode() / 100 == 4 || answer.statusCode() == 501
+            return response.statusCode() / 100 == 4 || response.statusCode() == 501
                     ? new Bucket.RefusedException(message, false)
                     : new IOException(message);
         } else if (e instanceof ApiCallAttemptTimeoutException || e.getCause() instanceof HttpTimeoutException) {
@@ -220,23 +238,26 @@ final class S3Connection {
                 : ": " + text.substring(0, Math.min(text.length(), 400)).replaceAll("\\p{Cntrl}", " ");
     }
 
-    /** S3 answers 409 while another conditional write of the name is under way. */
-    private static boolean isTransient(S3Exception answer) {
-        return Set.of(408, 429, 500, 502, 503, 504).contains(answer.statusCode())
-                || Set.of("ConditionalRequestConflict", "RequestTimeout").contains(code(answer));
+    /**
+     * Returns whether a failed request is worth retrying. That includes the 409 with which S3 responds while another
+     * conditional write of the same name is in progress.
+     */
+    private static boolean isTransient(S3Exception response) {
+        return Set.of(408, 429, 500, 502, 503, 504).contains(response.statusCode())
+                || Set.of("ConditionalRequestConflict", "RequestTimeout").contains(code(response));
     }
 
-    private static String code(S3Exception answer) {
-        return Objects.requireNonNullElse(answer.awsErrorDetails().errorCode(), "");
+    private static String code(S3Exception response) {
+        return Objects.requireNonNullElse(response.awsErrorDetails().errorCode(), "");
     }
 
-    /** The HTTP status with which a call failed, or 0. */
+    /** Returns the HTTP status with which a call failed, or 0 if there was no error response. */
     static int status(IOException failure) {
-        return failure.getCause() instanceof S3Exception answer ? answer.statusCode() : 0;
+        return failure.getCause() instanceof S3Exception response ? response.statusCode() : 0;
     }
 
-    /** The error code of S3 with which a call failed, or the empty text. */
+    /** Returns the S3 error code with which a call failed, or an empty string if there is none. */
     static String code(IOException failure) {
-        return failure.getCause() instanceof S3Exception answer ? code(answer) : "";
+        return failure.getCause() instanceof S3Exception response ? code(response) : "";
     }
 }

@@ -8,7 +8,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The parts of {@code s3://BUCKET/PREFIX?OPTIONS}. The prefix is taken as it is written, as the AWS tools take it.
+ * A parsed {@code s3://BUCKET/PREFIX?OPTIONS}. As in the AWS tools, the prefix is used literally, without
+ * percent-decoding.
  *
  * @param prefix empty, or ends with a slash
  */
@@ -16,7 +17,9 @@ record S3Url(String bucket, String prefix, Map<String, String> options) {
     private static final String SCHEME = "s3://";
     private static final List<String> OPTIONS = List.of("endpoint", "region", "profile", "timeout", "kms_key");
 
-    /** No message repeats the URL, because a user may have put a secret into it. */
+    /**
+     * Parses and validates an S3 URL. No error message includes the URL, because a user may have put a secret into it.
+     */
     static S3Url parse(String url) {
         if (!url.startsWith(SCHEME)) {
             throw new IllegalArgumentException("expected s3://BUCKET/PREFIX or the path of a directory, found a URL"
@@ -55,7 +58,9 @@ record S3Url(String bucket, String prefix, Map<String, String> options) {
                 bucketAndPrefix[0], prefix.isEmpty() ? "" : Buckets.checkName(prefix) + "/", Map.copyOf(options));
     }
 
-    /** Returns scheme, host and port as the HTTP client sends them, which is without a default port. */
+    /**
+     * Parses an endpoint into scheme, host and port. A default port is removed, because the HTTP client omits it too.
+     */
     static URI endpoint(String text) {
         String expected = "the endpoint of a bucket has the form https://HOST[:PORT] or http://HOST[:PORT]";
         try {
@@ -78,7 +83,7 @@ record S3Url(String bucket, String prefix, Map<String, String> options) {
         return text;
     }
 
-    /** How long one request may take, with its whole answer. */
+    /** Returns the timeout of one request, including its whole response. */
     Duration timeout() {
         return Duration.ofSeconds(Long.parseLong(options.getOrDefault("timeout", "30")));
     }

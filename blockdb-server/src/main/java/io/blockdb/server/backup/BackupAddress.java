@@ -6,29 +6,34 @@ import io.blockdb.bucket.Buckets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The configured backup, as it is compared with the URLs in the data directory's files and in other members' messages.
+ * The address of the configured continuous backup. It decides whether a URL stored in the data directory, or sent by
+ * another member, denotes the same backup.
  *
- * @param bucket null if no backup is configured
+ * @param bucket the configured bucket, or null if there is none
  */
 record BackupAddress(@Nullable Bucket bucket) {
-    /** As the settings spell it; empty without a backup. */
+    /** Returns the backup's URL or path as configured, or an empty string if no backup is configured. */
     String url() {
         return bucket == null ? "" : bucket.url();
     }
 
-    /** As {@link Bucket#location}; empty without a backup. It reads the file system. */
+    /**
+     * Returns the backup's canonical location ({@link Bucket#location}), or an empty string if no backup is configured.
+     * Accesses the file system.
+     */
     String location() {
         return bucket == null ? "" : bucket.location();
     }
 
-    /** Whether a URL or a location means this backup. */
+    /** Returns whether a URL or a canonical location denotes this backup. */
     boolean matches(String urlOrLocation) {
         return matches(urlOrLocation, urlOrLocation);
     }
 
     /**
-     * Whether a stored URL, with the location that it had at that time, means this backup. A path does so even if it is
-     * a link that now leads elsewhere: taking it for a new backup would discard what is known about the old one.
+     * Returns whether a stored URL, with the canonical location that it had when it was stored, denotes this backup.
+     * The same path matches even if it is a symbolic link that now leads elsewhere, because treating it as a new backup
+     * would discard what is known about the old one.
      */
     boolean matches(String storedUrl, String storedLocation) {
         if (!Buckets.isUrl(url()) && BucketLocations.areSame(storedUrl, url())) {

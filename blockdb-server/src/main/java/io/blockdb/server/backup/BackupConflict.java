@@ -13,26 +13,35 @@ import java.nio.file.Path;
 import java.util.Locale;
 
 /**
- * Why a server must not write to a continuous backup. It is kept in a file of the data directory, so that it still
- * holds at a start at which the backup cannot be read. The file has a line for each component, and then one with the
- * backup's location if that is not simply its URL.
+ * The reason why a server must not write to a continuous backup. It is stored in the data directory's file
+ * {@code BACKUP_CONFLICT}, so that it still applies at a start at which the backup is unreadable. The file has a line
+ * for each component, and then one with the backup's canonical location if that differs from its URL.
  */
 record BackupConflict(Kind kind, String url, String reason) {
     private static final int LENGTH_MAX = 64 << 10;
 
     private static final String LOCATION_LINE = "\nlocation: ";
 
-    /** What follows from a conflict. */
+    /** The consequence of a conflict for the server. */
     enum Kind {
-        /** There is none, and no file. */
+        /** There is no conflict, and the file does not exist. */
         NONE,
-        /** Another process has renewed the lease under this server's name. This one does not take it over. */
+        /**
+         * Another running process has renewed the lease under this server's name, so this server must not take the
+         * lease over.
+         */
         CLONED,
-        /** The server runs without its backup and its background erasure. */
+        /**
+         * The backup has blocks that the database lacks. The server runs without the backup, and without background
+         * erasure.
+         */
         DIVERGED,
-        /** The member forms no cluster from its own ledgers. It may still join one that has the missing blocks. */
+        /**
+         * The member must not form a cluster from its own ledgers. It may still join a cluster that has the missing
+         * blocks.
+         */
         REFUSED_AS_FOUNDER,
-        /** The server does not start. */
+        /** The server must not start. */
         REFUSED
     }
 
@@ -44,7 +53,10 @@ record BackupConflict(Kind kind, String url, String reason) {
         return directory.resolve(DataDirectory.BACKUP_CONFLICT);
     }
 
-    /** What a data directory has recorded about a backup, under any spelling of its URL. */
+    /**
+     * Reads the conflict that a data directory has recorded for a backup, under any spelling of its URL. A corrupt file
+     * yields the kind {@link Kind#REFUSED}.
+     */
     static BackupConflict read(FileSystem files, Path directory, BackupAddress address) throws IOException {
         String url = address.url();
         if (!files.exists(fileIn(directory))) {
@@ -66,7 +78,11 @@ record BackupConflict(Kind kind, String url, String reason) {
         }
     }
 
-    /** @throws IllegalArgumentException if it is no {@link #text} */
+    /**
+     * Parses the result of {@link #text}.
+     *
+     * @throws IllegalArgumentException if the string is malformed
+     */
     static BackupConflict parse(String text) {
         String[] lines = text.split("\r?\n", 3);
         if (lines.length < 3) {
@@ -79,10 +95,13 @@ record BackupConflict(Kind kind, String url, String reason) {
         return kind.name().toLowerCase(Locale.ROOT) + "\n" + url + "\n" + reason + "\n";
     }
 
-    /** Replaces what a data directory has recorded. A directory that was lost is created. */
+    /**
+     * Stores this conflict in a data directory, or deletes the file if the kind is {@link Kind#NONE}. Creates the
+     * directory if it is missing.
+     */
     void writeTo(FileSystem files, Path directory, BackupAddress address) throws IOException {
         if (kind != Kind.NONE) {
-            // A path is resolved when it is read, because the disk may hang now.
+            // Do not resolve a directory path here, because its disk may hang. It is resolved when the file is read.
             String resolved = Buckets.isUrl(url) ? address.location() : url;
             byte[] bytes = (resolved.equals(url) ? text() : text() + LOCATION_LINE + resolved + "\n").getBytes(UTF_8);
             files.createDirectories(directory);

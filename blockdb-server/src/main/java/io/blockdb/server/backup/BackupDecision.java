@@ -12,10 +12,10 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 
 /**
- * What a server does about its continuous backup. {@link #of} is a pure function, and the only place that decides this,
- * before the start and while the server runs.
+ * What a server must do after comparing its database with its continuous backup. The pure function {@link #of} is the
+ * only place that decides this, both before the start and while the server runs.
  *
- * @param reason for the operator; empty if the server goes on
+ * @param reason the message for the operator; empty for {@link Action#PROCEED}
  */
 record BackupDecision(Action action, String reason) {
     enum Action {
@@ -29,33 +29,47 @@ record BackupDecision(Action action, String reason) {
         REFUSE
     }
 
-    /** What a data directory has had to do with the backup. */
+    /** The history of a data directory with the configured backup. */
     enum Standing {
-        /** It has no database. */
+        /** The directory has no database. */
         EMPTY,
-        /** It was restored to the past, and is only read. */
+        /** The directory is the read-only result of a restore that omitted later blocks. */
         PAST,
-        /** No server on it has continued this backup. That holds after every restore, also one by an older release. */
+        /**
+         * No server on this directory has used this backup yet. That is the case after every restore, including one by
+         * an older release.
+         */
         NEW,
-        /** Likewise, but the backup must exist: the restored database had it, or another member knows it. */
+        /**
+         * No server on this directory has used this backup yet, but the backup must exist: the restored database had
+         * it, or another member has seen it.
+         */
         EXPECTING,
-        /** A server on it has continued this backup. It may since have been replaced by an older copy of itself. */
+        /**
+         * A server on this directory has used this backup. The directory may since have been replaced by an older copy
+         * of itself.
+         */
         CONTINUED,
         /**
-         * Likewise, and it has had all blocks of the backup since this server started. So another server wrote the
-         * rest.
+         * A server on this directory has used this backup, and the database has had all of the backup's blocks at some
+         * time since this server started. Any further blocks must come from another server.
          */
         MATCHED;
 
-        /** Whether an empty bucket means that the backup is away, so that no new one may begin in its place. */
+        /**
+         * Returns whether the backup must already exist. An empty bucket then means that it is unavailable, and no new
+         * backup may be begun there.
+         */
         boolean expectsBackup() {
             return this == EXPECTING || this == CONTINUED || this == MATCHED;
         }
     }
 
     /**
-     * @param directory the data directory, for the advice
-     * @param earlier what the directory has recorded about the backup's URL
+     * Decides what the server does.
+     *
+     * @param directory the data directory, for the messages
+     * @param earlier the conflict that the directory has recorded for the backup's URL
      */
     static BackupDecision of(Path directory, Standing standing, BackupConflict earlier, BackupFinding found) {
         String url = earlier.url();
@@ -80,13 +94,13 @@ record BackupDecision(Action action, String reason) {
 
     private static BackupDecision ofDifferent(Standing standing, BackupConflict earlier, Different found) {
         BackupDifference difference = found.difference();
-        // A fork that was accepted stays so while the backup's blocks cannot be read.
+        // If the backup's blocks cannot be read, rely on whether a fork was accepted earlier.
         boolean fork = difference.failure().isEmpty() ? difference.own().count() > 0 : earlier.kind() == Kind.DIVERGED;
         boolean harmless = fork && difference.protections().isEmpty();
         boolean mayStart = switch (found.loss()) {
             case RESTORED_LATER -> false;
-            // A loss that is recorded after a refusal, or that a growing backup has overtaken, does not remove its
-            // cause.
+            // Unless the fork is harmless, an earlier rejection stays in effect: neither a loss recorded after it, nor
+            // a backup that has grown past the time of a restore, removes its cause.
             case RECOVERED, TAKEN_OVER -> harmless || !isRefusal(earlier);
             case NONE -> harmless;
         };
@@ -151,7 +165,7 @@ record BackupDecision(Action action, String reason) {
     private static BackupDecision repeating(Path directory, BackupConflict earlier) {
         String repeated = ". An earlier start found this, and the backup does not show now that it is resolved. If it"
                 + " is, delete ";
-        // The reason is recorded again, and must not grow with each start.
+        // Strip the suffix added by an earlier start, because the reason is stored again and must not grow each time.
         int end = earlier.reason().indexOf(repeated);
         return new BackupDecision(
                 Action.REFUSE,

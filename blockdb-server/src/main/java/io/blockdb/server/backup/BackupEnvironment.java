@@ -12,11 +12,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The bucket, disk, clock and threads that a server's continuous backup uses. {@code BackupSimulationTest} replaces all
- * of them, so this package must not reach them in any other way.
+ * of them, so the code that it runs must not obtain them in any other way.
  *
- * @param bucket null if no backup is configured
- * @param machine the disk of the data directory, and the clock
- * @param threads supplies the thread for the name of a group of background tasks, or null to give the group its own
+ * @param bucket the backup's bucket, or null if no backup is configured
+ * @param machine provides the data directory's file system, and the clock
+ * @param threads maps the name of a group of background tasks to its executor, or to null to give the group its own
  *     thread
  */
 record BackupEnvironment(

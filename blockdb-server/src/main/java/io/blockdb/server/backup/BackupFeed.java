@@ -23,17 +23,26 @@ import java.util.concurrent.CompletionException;
 import java.util.stream.IntStream;
 
 /**
- * The ledgers of a node, as the continuous backup reads them.
+ * The source of the continuous backup: the database's ledgers, read through the cluster so that they include all
+ * committed blocks. With shards, each call goes to any member that has an up-to-date replica.
  *
- * <p>Threading: any thread.
+ * <p>Thread-safe.
+ *
+ * @param cuts takes consistent cross-shard snapshots
+ * @param breaks reads the recording gaps of all shards
  */
 record BackupFeed(List<BackupShard> shards, BackupSource.Cuts cuts, Task<BreakList> breaks) {
-    private static final Duration READING_PATIENCE = Duration.ofSeconds(30);
+    private static final Duration READ_TIMEOUT = Duration.ofSeconds(30);
 
-    /** Signing reads back all blocks that were not signed yet. */
-    private static final Duration SIGNING_PATIENCE = Duration.ofMinutes(10);
+    /**
+     * The timeout of a request to sign. It is long because signing first reads back all blocks that are not signed yet.
+     */
+    private static final Duration SIGNING_TIMEOUT = Duration.ofMinutes(10);
 
-    /** With shards, also offers the replicas of this member to the backup of another one. */
+    /**
+     * Returns the source for a node. With shards, also registers this member's replicas, so that another member can
+     * read them for its backup.
+     */
     static BackupFeed of(Node node) {
         NodeShards shards = node.shards();
         if (shards != null) {
@@ -45,7 +54,7 @@ record BackupFeed(List<BackupShard> shards, BackupSource.Cuts cuts, Task<BreakLi
                 () -> node.database().shard().breakList());
     }
 
-    /** All ledgers at a new cut. */
+    /** Takes a new cross-shard snapshot, and returns each ledger as of that snapshot. */
     List<ComparedLedger> ledgers() throws IOException {
         List<Long> heights = cuts.take();
         return IntStream.range(0, shards.size())
@@ -53,7 +62,10 @@ record BackupFeed(List<BackupShard> shards, BackupSource.Cuts cuts, Task<BreakLi
                 .toList();
     }
 
-    /** A ledger that is behind or damaged lacks blocks and erasures, and would look like another history. */
+    /**
+     * Waits until the node's database has applied all committed blocks, and returns it. Throws if it is read-only after
+     * a failure. A lagging or corrupt ledger lacks blocks and erasures, and would look like a different history.
+     */
     private static BlockDb current(Node node) throws UnavailableException {
         try {
             node.awaitCurrent(Consistency.LINEARIZABLE, 0).join();
@@ -69,7 +81,10 @@ record BackupFeed(List<BackupShard> shards, BackupSource.Cuts cuts, Task<BreakLi
         return db;
     }
 
-    /** Adds the signatures of the other members. Without a majority, the backup gets this one and asks again. */
+    /**
+     * Adds the other members' signatures to this member's checkpoint. Without a majority, returns the checkpoint
+     * unchanged with the reason, and the backup requests the signatures again later.
+     */
     static BackupSource.Signed cosigned(Node node, BackupSource.Signed own) {
         String note = own.note();
         if (note == null || !own.notSigned().isEmpty()) {
@@ -94,11 +109,14 @@ record BackupFeed(List<BackupShard> shards, BackupSource.Cuts cuts, Task<BreakLi
         }
     }
 
-    /** This class and the next are apart, so that a single server loads nothing of Raft. */
+    /**
+     * A shard that is read from any member with a replica. The code for shards is confined to this class and
+     * {@link OwnReplica}, so that a standalone server loads no Raft classes.
+     */
     private record AnyReplica(NodeShards.ServiceLocator<BackupShard> offered, int shard) implements BackupShard {
         static BackupFeed feed(NodeShards shards) {
             NodeShards.ServiceLocator<BackupShard> offered =
-                    shards.offer(BackupShard.class, READING_PATIENCE, shard -> new OwnReplica(shards.node(shard)));
+                    shards.offer(BackupShard.class, READ_TIMEOUT, shard -> new OwnReplica(shards.node(shard)));
             return new BackupFeed(
                     IntStream.range(0, shards.count())
                             .<BackupShard>mapToObj(shard -> new AnyReplica(offered, shard))
@@ -114,8 +132,8 @@ record BackupFeed(List<BackupShard> shards, BackupSource.Cuts cuts, Task<BreakLi
 
         @Override
         public BackupSource.Signed sign(long blocks) throws IOException {
-            ShardService<BackupShard> patient = offered.service().within(SIGNING_PATIENCE);
-            return patient.call(shard, replica -> replica.sign(blocks));
+            ShardService<BackupShard> withSigningTimeout = offered.service().within(SIGNING_TIMEOUT);
+            return withSigningTimeout.call(shard, replica -> replica.sign(blocks));
         }
     }
 

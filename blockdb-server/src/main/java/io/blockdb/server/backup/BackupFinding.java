@@ -13,29 +13,39 @@ import java.io.IOException;
 import java.util.List;
 import org.slf4j.LoggerFactory;
 
-/** What a server has found at the URL of its continuous backup. {@link BackupDecision} says what follows from it. */
+/**
+ * The result of comparing a database with what is at the URL of its continuous backup. {@link BackupDecision}
+ * determines the consequence.
+ */
 sealed interface BackupFinding {
     /** The findings that need no details. */
     enum Plain implements BackupFinding {
-        /** The bucket does not answer, its key is missing, or the ledger cannot be read. */
+        /**
+         * No comparison was possible: the bucket does not respond, the encryption key is missing, or the ledger cannot
+         * be read.
+         */
         UNKNOWN,
-        /** There is no backup. A disk that is not mounted looks the same. */
+        /** There is no backup at the URL. An unmounted disk looks the same. */
         ABSENT,
-        /** A backup without a restore point of these ledgers. Its writer finds out whether it can be continued. */
+        /**
+         * A backup exists, but has no restore point for these ledgers. The writer later determines whether it can be
+         * continued.
+         */
         UNRELATED,
         /** The ledgers have all blocks of the backup. */
         MATCHING
     }
 
     /**
-     * The backup has a block that the ledgers lack.
+     * The finding that the backup has a block that the ledgers lack.
      *
-     * @param mismatch as {@link BackupEnd#mismatch}
+     * @param mismatch describes that block, for the operator
+     * @param loss whether a recorded data loss explains the difference
      */
     record Different(String mismatch, BackupDifference difference, BackupEnd.RecordedLoss loss)
             implements BackupFinding {}
 
-    /** A database, or some of its shards. The tasks run only if the backup differs. */
+    /** The database to compare, or some of its shards. The two tasks are run only if the backup differs. */
     record Database(List<ComparedLedger> ledgers, Task<BreakList> breaks, Task<List<Principal>> principals) {}
 
     /** Compares a database with a backup that exists. */

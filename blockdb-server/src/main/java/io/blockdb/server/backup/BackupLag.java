@@ -10,11 +10,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * The backup lag that a server reports: an upper bound of the age of the oldest write that the continuous backup lacks.
  *
- * <p>It is the time since the backup was last known to be complete. The leader learns that from its own uploads, and a
- * follower from the leader. The time is saved once a minute, so neither a restart nor an election resets the lag.
- * Without a saved time, everything since the ledger's first block may be missing, until the end of the backup is read.
+ * <p>The lag is the time since the backup was last known to be complete. The leader learns that time from its own
+ * uploads, and a follower from the leader. The time is saved once a minute, so neither a restart nor an election resets
+ * the lag. Without a saved time, everything since the ledger's first block counts as missing until the end of the
+ * backup has been read.
  *
- * <p>Threading: any thread.
+ * <p>Thread-safe.
  */
 final class BackupLag {
     private static final Duration SAVE_INTERVAL = Duration.ofMinutes(1);
@@ -25,12 +26,19 @@ final class BackupLag {
     /** The backup has all writes that were acknowledged before this time of the monotonic clock. */
     private volatile long completeNanos;
 
-    /** Whether {@link #completeNanos} is a guess, which the ledger or the backup must replace. */
+    /**
+     * Whether {@link #completeNanos} is only an assumption, to be replaced by the time of the ledger's first block or
+     * of the backup's newest block.
+     */
     private boolean assumed;
 
     private volatile @Nullable Long savedNanos;
 
-    /** @param continued whether the data directory has used this backup before, so that the saved time is about it */
+    /**
+     * Initialises the lag from the saved time.
+     *
+     * @param continued whether the data directory has used this backup before, so that the saved time refers to it
+     */
     BackupLag(Environment.Clock clock, BackupStatusFile file, boolean continued) {
         this.clock = clock;
         this.file = file;
@@ -39,7 +47,10 @@ final class BackupLag {
         assumed = saved == null || !setFromWallClock(saved) || !continued;
     }
 
-    /** Returns false, and changes nothing, if the time lies in the future, because a clock was set back. */
+    /**
+     * Sets {@link #completeNanos} from a wall-clock time. Returns false, and changes nothing, if that time is in the
+     * future, as after the clock was set back.
+     */
     private boolean setFromWallClock(Instant time) {
         Duration age = Duration.between(time, clock.instant());
         if (!age.isNegative()) {
@@ -56,28 +67,31 @@ final class BackupLag {
         return Duration.ofNanos(clock.nanos() - completeNanos);
     }
 
-    /** Unless more is known, assumes that the backup lacks everything since the ledger's first block. */
+    /**
+     * Assumes that the backup lacks everything since the timestamp of the ledger's first block, unless a better bound
+     * is known.
+     */
     synchronized void recordFirstBlock(long micros) {
         if (assumed) {
             setFromWallClock(instantOf(micros));
         }
     }
 
-    /** A new backup begins, so whatever was known is about another one. */
+    /** Resets the lag when a new backup begins, because the earlier bound refers to another backup. */
     synchronized void recordEmptyBackup(long firstBlockMicros) {
         assumed = true;
         recordFirstBlock(firstBlockMicros);
         savedNanos = null;
     }
 
-    /** Unless more is known, takes the time of the backup's newest block. */
+    /** Assumes that the backup is complete up to the timestamp of its newest block, unless a better bound is known. */
     synchronized void recordBackupEnd(long micros) {
         if (assumed) {
             assumed = !setFromWallClock(instantOf(micros));
         }
     }
 
-    /** The backup has all writes that were acknowledged before a time of the monotonic clock. */
+    /** Records that the backup has all writes that were acknowledged before the given time of the monotonic clock. */
     synchronized void recordComplete(long nanos) {
         completeNanos = nanos;
         assumed = false;

@@ -18,24 +18,25 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The members of this server's cluster, as writers of the continuous backup: which release each runs, and the token
- * with which its process holds the lease.
+ * Tracks the other members of this server's cluster as potential writers of the continuous backup: which release each
+ * runs, and the token with which its process holds the lease.
  *
- * <p>Tokens are never stored. A member remembers those of the processes that it has talked to, and a new leader
- * inherits the lease if a running member knows its token. A cluster that starts from copied disks knows none of them.
+ * <p>A member keeps its own token, and those that it hears, only in memory. A new leader inherits the lease if any
+ * running member has heard the holder's token. A cluster started from cloned disks has heard none of them, and so
+ * cannot inherit the lease.
  *
- * <p>Threading: any thread.
+ * <p>Thread-safe.
  */
 final class BackupMembers {
     /**
-     * A member of 0.2.0 to 0.5.0 repeats every question that begins with this, and thus shows that it knows packs but
-     * no tokens.
+     * The prefix of this class's requests. A member of release 0.2.0 to 0.5.0 echoes every request with this prefix,
+     * which shows that it supports pack files but not lease tokens.
      */
     private static final String TOPIC = "backup-packs?";
 
     /**
-     * The sender's token, a space and the token in question follow. The answer has the member's token, and the words
-     * below.
+     * The prefix of a token exchange. The sender's token, a space and the queried token follow. The response has the
+     * responder's token, followed by any of {@link #KNOWN}, {@link #STOPPING} and {@link #LAG}.
      */
     private static final String TOKENS = TOPIC + "tokens ";
 
@@ -43,36 +44,36 @@ final class BackupMembers {
     private static final String STOPPING = " stopping";
 
     /**
-     * The member's backup lag in milliseconds follows, or nothing if it has no backup. Release 0.6.0 omits and ignores
-     * it.
+     * In a response, precedes the member's backup lag in milliseconds, which is empty if it has no backup. Release
+     * 0.6.0 omits and ignores this field.
      */
     private static final String LAG = " lag=";
 
-    /** The token of every member of an older release. */
+    /** Stands for the token of any member whose release has no tokens. */
     private static final String NO_TOKEN = "";
 
     private static final int TOKENS_MAX = 1000;
-    private static final long ANSWER_SECONDS = 2;
+    private static final long TIMEOUT_SECONDS = 2;
 
     private final Node node;
     private final boolean clustered;
     private final Environment.Clock clock;
 
-    /** Null if this server has no backup. */
+    /** This server's backup lag, or null if it has no backup. */
     private final @Nullable BackupLag lag;
 
     private final String token = UUID.randomUUID().toString();
 
-    /** The one that was heard last is last. */
+    /** The tokens of the processes that this one has heard from, least recently heard first. */
     @GuardedBy("this")
-    private final Set<String> heard = new LinkedHashSet<>();
+    private final Set<String> knownTokens = new LinkedHashSet<>();
 
-    /** The members whose last answer came from an older release. */
-    private final Set<String> older = ConcurrentHashMap.newKeySet();
+    /** The ids of the members whose last response came from a release without lease tokens. */
+    private final Set<String> olderMembers = ConcurrentHashMap.newKeySet();
 
     private volatile boolean stopping;
 
-    /** The leader at the last exchange, if its release does not tell its lag; otherwise empty. */
+    /** The id of the leader at the last exchange, if its release does not report its lag; otherwise empty. */
     private volatile String leaderWithoutLag = "";
 
     BackupMembers(Node node, boolean clustered, Environment.Clock clock, @Nullable BackupLag lag) {
@@ -82,35 +83,40 @@ final class BackupMembers {
         this.clustered = clustered;
         node.answerAbout(
                 TOPIC,
-                question -> CompletableFuture.completedFuture(
-                        answer(new String(question, UTF_8)).getBytes(UTF_8)));
+                request -> CompletableFuture.completedFuture(
+                        respond(new String(request, UTF_8)).getBytes(UTF_8)));
     }
 
-    /** The answer of each other member; an empty text if there is none. */
-    Map<String, String> askAll(String question) {
-        Map<String, CompletableFuture<String>> asked = new TreeMap<>();
+    /**
+     * Sends a request to all other members in parallel, and returns their responses by member id. The response is an
+     * empty string if a member fails or times out.
+     */
+    Map<String, String> askAll(String request) {
+        Map<String, CompletableFuture<String>> pending = new TreeMap<>();
         for (ClusterStatus.Member member : clustered ? node.cluster().members() : List.<ClusterStatus.Member>of()) {
             if (!member.id().equals(node.nodeId())) {
-                asked.put(member.id(), ask(member.id(), question));
+                pending.put(member.id(), ask(member.id(), request));
             }
         }
-        Map<String, String> answers = new TreeMap<>();
-        asked.forEach((member, answer) -> answers.put(member, answer.join()));
-        return answers;
+        Map<String, String> responses = new TreeMap<>();
+        pending.forEach((member, response) -> responses.put(member, response.join()));
+        return responses;
     }
 
-    /** The answer of a member; an empty text if there is none. */
-    CompletableFuture<String> ask(String member, String question) {
-        return node.ask(member, question.getBytes(UTF_8))
-                .handle((answer, failure) -> answer == null ? "" : new String(answer, UTF_8))
-                .completeOnTimeout("", ANSWER_SECONDS, TimeUnit.SECONDS);
+    /**
+     * Sends a request to one member. The result is its response, or an empty string if the member fails or times out.
+     */
+    CompletableFuture<String> ask(String member, String request) {
+        return node.ask(member, request.getBytes(UTF_8))
+                .handle((response, failure) -> response == null ? "" : new String(response, UTF_8))
+                .completeOnTimeout("", TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
     boolean knowsPacks(String member) {
         return ask(member, TOPIC).join().equals(TOPIC);
     }
 
-    /** As {@code BackupHost.packsBlocked}. */
+    /** Returns why no pack files may be written yet, or null if all members have confirmed that they support them. */
     @Nullable
     String packsBlocked() {
         List<ClusterStatus.Member> members = node.cluster().members();
@@ -122,103 +128,116 @@ final class BackupMembers {
         return members.isEmpty() ? "the members of the cluster are not known yet" : null;
     }
 
-    /** As {@code BackupHost.token}. An older member would take a note with a token for that of another cluster. */
+    /**
+     * Returns this process's lease token. Returns an empty string while a member runs a release without tokens, because
+     * that member would mistake a lease with a token for another cluster's.
+     */
     String token() {
-        return older.isEmpty() ? token : NO_TOKEN;
+        return olderMembers.isEmpty() ? token : NO_TOKEN;
     }
 
     boolean runsOlderRelease(String member) {
-        return older.contains(member);
+        return olderMembers.contains(member);
     }
 
-    /** As {@code BackupHost.inherits}. */
+    /**
+     * Returns whether a lease token belongs to a process of this cluster, which is the case if this or another running
+     * member has heard it.
+     */
     boolean inherits(String other) {
-        if (!knows(other) && exchange(other).stream().anyMatch(answer -> answer.contains(KNOWN))) {
+        if (!knows(other) && exchange(other).stream().anyMatch(response -> response.contains(KNOWN))) {
             remember(other);
         }
         return knows(other);
     }
 
-    /** Whether the leader runs a release up to 0.6.0. Only that leader knows and reports the lag then. */
+    /**
+     * Returns whether the leader runs a release up to 0.6.0, which does not send its backup lag to followers. Only that
+     * leader reports the lag then.
+     */
     boolean isLagUnknown() {
         return !leaderWithoutLag.isEmpty() && leaderWithoutLag.equals(node.leaderId());
     }
 
-    /** Tells all members this process's token. Learns theirs, and the leader's lag. */
+    /** Sends this process's token to all members, and learns their tokens and the leader's backup lag. */
     void exchangeTokens() {
         List<String> unused = exchange(token);
     }
 
-    /** From now on the others do not count on this member to inherit the lease. */
+    /**
+     * Marks this member as stopping in its responses, so that the others no longer count on it to inherit the lease.
+     */
     void announceStop() {
         stopping = true;
     }
 
     /**
-     * Whether this server should release the lease as it stops. A cluster keeps it while a majority goes on, because a
-     * clone could take it during the election. In a mixed cluster each leader releases it, as the older members do.
+     * Returns whether this server should release the lease as it stops. A cluster keeps the lease while a majority
+     * keeps running, because a clone could take a free lease during the election. If any member runs a release without
+     * tokens, each leader releases the lease, as that release does.
      */
     boolean releasesAtStop(boolean leader) {
-        List<String> answers = exchange(token);
-        return !older.isEmpty() || answers.isEmpty() ? leader : !isMajority(answers);
+        List<String> responses = exchange(token);
+        return !olderMembers.isEmpty() || responses.isEmpty() ? leader : !isMajority(responses);
     }
 
-    /** Whether the other members that are running and not stopping form a majority of the cluster. */
+    /** Returns whether the other members that are running and not stopping form a majority of the cluster. */
     boolean hasMajorityWithoutSelf() {
         return isMajority(exchange(token));
     }
 
     /**
-     * Whether this server and the members that answer, stopping or not, form a majority. A single server always does.
+     * Returns whether this server and the members that respond, stopping or not, form a majority. Always true for a
+     * standalone server.
      */
     boolean hasQuorum() {
-        List<String> answers = exchange(token);
-        return 1 + answers.stream().filter(answer -> !answer.isEmpty()).count() > (answers.size() + 1) / 2;
+        List<String> responses = exchange(token);
+        return 1 + responses.stream().filter(response -> !response.isEmpty()).count() > (responses.size() + 1) / 2;
     }
 
-    private static boolean isMajority(List<String> answers) {
-        long running = answers.stream()
-                .filter(answer -> !answer.isEmpty() && !answer.contains(STOPPING))
+    private static boolean isMajority(List<String> responses) {
+        long running = responses.stream()
+                .filter(response -> !response.isEmpty() && !response.contains(STOPPING))
                 .count();
-        return running > (answers.size() + 1) / 2;
+        return running > (responses.size() + 1) / 2;
     }
 
-    private List<String> exchange(String inQuestion) {
-        String question = TOKENS + token + " " + inQuestion;
-        long askedNanos = clock.nanos();
-        Map<String, String> answers = askAll(question);
+    private List<String> exchange(String queriedToken) {
+        String request = TOKENS + token + " " + queriedToken;
+        long sentNanos = clock.nanos();
+        Map<String, String> responses = askAll(request);
         String leader = node.leaderId();
-        learnLag(leader, answers.getOrDefault(leader, ""), askedNanos);
-        older.retainAll(answers.keySet());
-        answers.forEach((member, answer) -> {
-            if (answer.equals(question)) {
-                older.add(member);
+        learnLag(leader, responses.getOrDefault(leader, ""), sentNanos);
+        olderMembers.retainAll(responses.keySet());
+        responses.forEach((member, response) -> {
+            if (response.equals(request)) {
+                olderMembers.add(member);
                 remember(NO_TOKEN);
-            } else if (!answer.isEmpty()) {
-                older.remove(member);
-                remember(answer.split(" ", -1)[0]);
+            } else if (!response.isEmpty()) {
+                olderMembers.remove(member);
+                remember(response.split(" ", -1)[0]);
             }
         });
-        return List.copyOf(answers.values());
+        return List.copyOf(responses.values());
     }
 
-    private void learnLag(String leader, String answer, long askedNanos) {
-        if (answer.isEmpty()) {
+    private void learnLag(String leader, String response, long sentNanos) {
+        if (response.isEmpty()) {
             return;
         }
-        int word = answer.indexOf(LAG);
+        int word = response.indexOf(LAG);
         leaderWithoutLag = word < 0 ? leader : "";
-        String millis = word < 0 ? "" : answer.substring(word + LAG.length()).split(" ", -1)[0];
+        String millis = word < 0 ? "" : response.substring(word + LAG.length()).split(" ", -1)[0];
         if (lag != null && !millis.isEmpty()) {
-            lag.recordComplete(askedNanos - TimeUnit.MILLISECONDS.toNanos(Long.parseLong(millis)));
+            lag.recordComplete(sentNanos - TimeUnit.MILLISECONDS.toNanos(Long.parseLong(millis)));
         }
     }
 
-    private String answer(String question) {
-        if (!question.startsWith(TOKENS)) {
-            return question;
+    private String respond(String request) {
+        if (!request.startsWith(TOKENS)) {
+            return request;
         }
-        String[] tokens = question.substring(TOKENS.length()).split(" ", 2);
+        String[] tokens = request.substring(TOKENS.length()).split(" ", 2);
         remember(tokens[0]);
         return token
                 + (knows(tokens[1]) ? KNOWN : "")
@@ -228,14 +247,14 @@ final class BackupMembers {
     }
 
     private synchronized boolean knows(String other) {
-        return other.equals(token) || heard.contains(other);
+        return other.equals(token) || knownTokens.contains(other);
     }
 
     private synchronized void remember(String other) {
-        heard.remove(other);
-        heard.add(other);
-        if (heard.size() > TOKENS_MAX) {
-            heard.remove(heard.iterator().next());
+        knownTokens.remove(other);
+        knownTokens.add(other);
+        if (knownTokens.size() > TOKENS_MAX) {
+            knownTokens.remove(knownTokens.iterator().next());
         }
     }
 }

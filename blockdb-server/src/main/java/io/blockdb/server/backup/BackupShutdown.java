@@ -14,37 +14,40 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when a stopping server may exit, and whether with code 0. It keeps this invariant: if all members have exited
- * with 0, the continuous backup has every acknowledged write.
+ * Decides when a stopping server may exit, and whether with code 0. It upholds this invariant: if all members have
+ * exited with 0, the continuous backup has every acknowledged write.
  *
  * <p>Once its interfaces are closed, a server <i>owes</i> the backup all blocks up to its last acknowledged write.
- * There are three ways to settle that, in this order:
- *
+ * There are three ways to settle that debt, tried in this order:
  * <ol>
- *   <li>The leader uploads them. A follower asks it to, and stays in the Raft group meanwhile, so the member whose exit
- *       will end the quorum still gets a restore point that a majority has signed.
+ *   <li>The leader uploads the blocks. A follower requests that, and stays in the Raft group meanwhile, so the member
+ *       whose exit will end the quorum still gets a restore point that a majority has signed.
  *   <li>If that does not happen quickly and a majority keeps running, another member takes over the debt. A rolling
  *       restart therefore does not depend on the bucket.
  *   <li>Otherwise the server uploads from its {@link OwnReplicas}, which needs no leader.
  * </ol>
  *
- * <p>A crash cancels no debt: {@link BackupStatusFile} records that one is open, and a member has caught up with all
- * committed blocks before it serves again. A server that is stopped before that fails if the debt is still open.
+ * <p>A crash cancels no debt: {@link BackupStatusFile} records that one is open, and a member catches up with all
+ * committed blocks before it serves again. If the restarted server is stopped before it has opened its database, it
+ * exits with a failure.
  *
- * <p>Threading: the closing thread calls {@link #step}, which never waits for the bucket. The upload thread reports to
- * the other methods.
+ * <p>Thread-safe. The closing thread calls {@link #step}, which never waits for the bucket. The upload thread reports
+ * its progress through the other methods.
  */
 final class BackupShutdown {
     /**
-     * The numbers of blocks follow, by shard. A member that takes them over repeats the question. Older ones fail to
-     * read it.
+     * The prefix of a request to take over the final upload. The owed block count of each shard follows. A member that
+     * accepts echoes the request, and older releases fail to parse it.
      */
     private static final String HANDOVER_TOPIC = "backup-handover?";
 
-    /** How long the leader gets for the upload before the other ways are tried. */
+    /** How long a stopping member waits for the leader's upload before it tries a handover, and then its own upload. */
     private static final Duration LEADER_TIMEOUT = Duration.ofSeconds(3);
 
-    /** The least time for the upload, and the most for retrying one that fails, or for the clean-up after it. */
+    /**
+     * The minimum timeout of the final upload. Also the limit for retrying an upload that keeps failing, and for the
+     * clean-up after a successful one.
+     */
     private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(8);
 
     private static final int FAILURES_MAX = 3;
@@ -58,10 +61,13 @@ final class BackupShutdown {
     private final boolean clustered;
     private final Duration timeout;
 
-    /** Whether the previous process on this directory has ended without its final upload. */
+    /** Whether the previous process on this data directory has ended without completing its final upload. */
     private final boolean inheritedDebt;
 
-    /** By shard: the number of blocks that the backup must have. Empty for none. */
+    /**
+     * By shard: the number of blocks that the backup must have before this server exits with 0. Empty if nothing is
+     * owed yet.
+     */
     private volatile List<Long> owed = List.of();
 
     private Phase phase = Phase.RUNNING;
@@ -72,20 +78,25 @@ final class BackupShutdown {
 
     private enum Phase {
         RUNNING,
-        /** The leader is expected to upload, whether that is this server or another one. */
+        /** The leader is expected to upload the owed blocks, whether it is this server or another one. */
         AWAITING_LEADER,
-        /** Likewise, but this server also uploads if it is not the leader. */
+        /** No member has accepted the handover, so this server uploads even if it is not the leader. */
         UPLOADING_ITSELF,
         /**
-         * The backup has the blocks. Erasures and the release of the lease remain, which the next start can make up
-         * for.
+         * The backup has the owed blocks. Pending erasures and the release of the lease remain, but the next start can
+         * make up for both.
          */
         CLEANING_UP,
         SETTLED,
         FAILED
     }
 
-    /** @param timeout how long an upload that makes progress may take */
+    /**
+     * Records in the status file that a final upload is owed from now on, and begins to accept handovers from other
+     * members.
+     *
+     * @param timeout how long a final upload that makes progress may take
+     */
     BackupShutdown(
             Node node,
             boolean clustered,
@@ -104,21 +115,21 @@ final class BackupShutdown {
         this.clock = state.environment().clock();
         this.inheritedDebt = state.statusFile().isUploadOwed();
         state.statusFile().saveUploadOwed(true);
-        node.answerAbout(HANDOVER_TOPIC, question -> Task.now(() -> takeOver(question)));
+        node.answerAbout(HANDOVER_TOPIC, request -> Task.now(() -> takeOver(request)));
     }
 
-    /** Whether a node has opened its database, and so may have acknowledged writes. */
+    /** Returns whether a node has opened its database, and so may have acknowledged writes. */
     static boolean isOpen(Node node) {
         return node.opened().isDone() && !node.opened().isCompletedExceptionally();
     }
 
-    private synchronized byte[] takeOver(byte[] question) {
+    private synchronized byte[] takeOver(byte[] request) {
         if (phase != Phase.RUNNING || !isOpen(node)) {
             return new byte[0];
         }
-        String numbers = new String(question, UTF_8).substring(HANDOVER_TOPIC.length());
+        String numbers = new String(request, UTF_8).substring(HANDOVER_TOPIC.length());
         owe(Arrays.stream(numbers.split(" ", -1)).map(Long::valueOf).toList());
-        return question;
+        return request;
     }
 
     private void owe(List<Long> blocks) {
@@ -130,7 +141,10 @@ final class BackupShutdown {
                         .toList();
     }
 
-    /** Fixes what this server owes. Call it once the server acknowledges no more writes. */
+    /**
+     * Begins the shutdown, and determines which blocks the backup must have. Call it once the server acknowledges no
+     * more writes.
+     */
     synchronized void begin() {
         begunNanos = clock.nanos();
         deadlineNanos = begunNanos + timeout.toNanos();
@@ -150,7 +164,10 @@ final class BackupShutdown {
         }
     }
 
-    /** Returns whether the server may exit. */
+    /**
+     * Advances the shutdown: checks the leader's progress, and tries a handover if that is due. Returns whether the
+     * server may exit.
+     */
     boolean step() {
         if (isUploadPending() && leader.confirms(owed)) {
             recordUploaded();
@@ -164,8 +181,8 @@ final class BackupShutdown {
     }
 
     private boolean handOver() {
-        String question = HANDOVER_TOPIC + owed.stream().map(String::valueOf).collect(Collectors.joining(" "));
-        return members.hasMajorityWithoutSelf() && members.askAll(question).containsValue(question);
+        String request = HANDOVER_TOPIC + owed.stream().map(String::valueOf).collect(Collectors.joining(" "));
+        return members.hasMajorityWithoutSelf() && members.askAll(request).containsValue(request);
     }
 
     private synchronized void recordHandover(boolean accepted) {
@@ -175,7 +192,7 @@ final class BackupShutdown {
     }
 
     private synchronized boolean hasEnded() {
-        // A member gives up only after it has tried the handover.
+        // A cluster member fails only after it has tried the handover.
         if (isOverdue() && (phase == Phase.UPLOADING_ITSELF || (phase == Phase.AWAITING_LEADER && !clustered))) {
             phase = Phase.FAILED;
         } else if (isOverdue() && phase == Phase.CLEANING_UP) {
@@ -205,7 +222,7 @@ final class BackupShutdown {
         return phase == Phase.AWAITING_LEADER || phase == Phase.UPLOADING_ITSELF;
     }
 
-    /** Whether this server must upload although it is not the leader. */
+    /** Returns whether this server must upload even if it is not the leader. */
     synchronized boolean uploadsItself() {
         return phase == Phase.UPLOADING_ITSELF;
     }
@@ -228,23 +245,24 @@ final class BackupShutdown {
         }
     }
 
-    /** An attempt has failed, and the next one may succeed. */
+    /** Records that an upload attempt has failed, although the next one may succeed. */
     synchronized void recordFailure(String reason) {
         failures++;
         failure = reason;
     }
 
-    /** No attempt can succeed before the server exits. */
+    /** Ends the wait for the upload now, because no attempt can succeed before the server exits. */
     synchronized void giveUp(String reason) {
         failure = reason;
         deadlineNanos = clock.nanos();
     }
 
     /**
-     * Another process holds the lease. After a crash, the wait for its expiry can take all of the default timeout, so
-     * such a wait extends the deadline by the time for an upload.
+     * Records that another process holds the lease. After a crash, the wait for the lease's expiry can take the whole
+     * default timeout, so the deadline is extended by the time for one upload. Gives up if the lease expires even
+     * later.
      *
-     * @param untilExpiry null if the lease does not expire
+     * @param untilExpiry the time until the lease expires, or null if it does not
      */
     synchronized void recordLeaseWait(String reason, @Nullable Duration untilExpiry) {
         failures = 0;
@@ -257,7 +275,10 @@ final class BackupShutdown {
         }
     }
 
-    /** Ends the shutdown. Returns why the backup may lack writes of this server, or null if it does not. */
+    /**
+     * Ends the shutdown, and records in the status file whether the upload is still owed. Returns why the backup may
+     * lack this server's writes, or null if the debt is settled.
+     */
     synchronized @Nullable String finish() {
         phase = phase == Phase.SETTLED || phase == Phase.CLEANING_UP ? Phase.SETTLED : Phase.FAILED;
         if (isOpen(node)) {

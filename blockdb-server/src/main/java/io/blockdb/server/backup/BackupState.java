@@ -16,17 +16,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a server knows about its data directory's relation to the continuous backup. It exists before the database
- * opens, so that a recorded conflict pauses the background erasure from the first moment.
+ * The state of a data directory with respect to its continuous backup: the recorded conflict, the lag, and whether the
+ * two have been compared. It is created before the database opens, so that a recorded conflict pauses background
+ * erasure from the start.
  *
- * <p>Threading: any thread.
+ * <p>Thread-safe.
  */
 public final class BackupState {
     private static final Logger LOG = LoggerFactory.getLogger(BackupState.class);
 
     /**
-     * A server that has just opened needs this long to compare, or to hear from its leader. Only a longer pause is
-     * reported.
+     * The time that a server normally needs after opening to compare with the backup, or to hear the result from its
+     * leader. Health checks report a pause of background erasure only if it lasts longer.
      */
     private static final Duration USUAL_COMPARISON = Duration.ofSeconds(15);
 
@@ -38,23 +39,33 @@ public final class BackupState {
     private final BackupLag lag;
     private volatile BackupConflict conflict;
 
-    /** Whether the database has had all blocks of the backup since this server started. */
+    /** Whether the database has had all of the backup's blocks at some time since this server started. */
     private volatile boolean matched;
 
-    /** Whether the backup may have a hold that the database lacks, as far as this server knows. */
+    /**
+     * Whether a backup is expected but not yet compared with the database, so that it may contain a legal hold that the
+     * database lacks.
+     */
     private volatile boolean uncompared;
 
     private volatile @Nullable Long openedNanos;
 
     /**
-     * Whether the check before the start has found the present divergence. Reading a large one again would take long.
+     * Whether the check before the start has found the current divergence. The comparison is then not repeated, because
+     * that can take long.
      */
     private volatile boolean divergedAtStart;
 
-    /** Whether the file may still hold a conflict with another URL. */
+    /**
+     * Whether the conflict file is yet to be written by this process, and so may still describe a conflict with another
+     * URL.
+     */
     private boolean fileOutdated = true;
 
-    /** False if the conflict could not be written, so that a missing file is not the operator's doing. */
+    /**
+     * Whether the conflict was written to its file. If not, a missing file does not mean that the operator has deleted
+     * it.
+     */
     private boolean stored = true;
 
     public BackupState(ServerConfig config) throws IOException {
@@ -73,7 +84,10 @@ public final class BackupState {
         this.lag = new BackupLag(environment.clock(), statusFile, bucket != null && standing() == Standing.CONTINUED);
     }
 
-    /** Takes over a refusal that release 0.5.0 has recorded in another file, but not its advice to restore. */
+    /**
+     * Reads the recorded conflict. First migrates a rejected start that release 0.5.0 has recorded in
+     * {@code BACKUP_WRITER}, dropping that release's advice to restore.
+     */
     private BackupConflict readConflict() throws IOException {
         BackupWriterFile file = writerFile();
         BackupWriterFile.Content old = file.read();
@@ -106,7 +120,7 @@ public final class BackupState {
         return new BackupWriterFile(environment.files(), directory);
     }
 
-    /** The files of the data directory as objects, from which the member list and the timestamps are uploaded. */
+    /** Returns the data directory as a {@link Bucket}, from which the member list and the timestamps are uploaded. */
     Bucket directoryAsBucket() {
         return Buckets.directory(environment.machine(), directory);
     }
@@ -115,7 +129,7 @@ public final class BackupState {
         return directory;
     }
 
-    /** Empty if no backup is configured. */
+    /** Returns the backup's URL, or an empty string if no backup is configured. */
     String url() {
         return url;
     }
@@ -124,7 +138,7 @@ public final class BackupState {
         return conflict;
     }
 
-    /** The standing of a directory that has a database. */
+    /** Returns the data directory's history with the configured backup. Assumes that the directory has a database. */
     Standing standing() throws IOException {
         if (environment.files().exists(DataDirectory.pastMarkIn(directory))) {
             return Standing.PAST;
@@ -137,7 +151,8 @@ public final class BackupState {
     }
 
     /**
-     * For {@code Options.withErasurePause}. An erasure cannot be undone, and the backup may have a hold that forbids
+     * Returns why background erasure must pause, or null if it may run. An empty string means a short, normal pause
+     * that health checks do not report. Erasure is irreversible, and the backup may contain a legal hold that forbids
      * it.
      */
     public @Nullable String whyErasurePauses() {
@@ -159,7 +174,7 @@ public final class BackupState {
         openedNanos = environment.clock().nanos();
     }
 
-    /** The background erasure need not wait for a comparison any more. */
+    /** Lets background erasure proceed without waiting for a comparison with the backup. */
     void endUncompared() {
         uncompared = false;
     }
@@ -173,7 +188,10 @@ public final class BackupState {
         return divergedAtStart;
     }
 
-    /** A full or read-only disk does not change a decision, which then holds until the server stops. */
+    /**
+     * Sets the conflict, and stores it for the next start. If the disk is full or read-only, the conflict still applies
+     * until the server stops.
+     */
     synchronized void record(Kind kind, String reason) {
         BackupConflict next = new BackupConflict(kind, url, reason);
         if (!next.equals(conflict) || fileOutdated) {
@@ -189,7 +207,10 @@ public final class BackupState {
         }
     }
 
-    /** The database has all blocks of the backup. So has an idle clone, whose conflict therefore stays. */
+    /**
+     * Records that the database has all of the backup's blocks, and clears the conflict. A detected clone is not
+     * cleared, because an idle clone has all blocks too.
+     */
     synchronized void recordMatch() {
         uncompared = false;
         matched = true;
@@ -198,14 +219,17 @@ public final class BackupState {
         }
     }
 
-    /** This server or its cluster writes the backup, which ends every conflict, and every wait for the lease. */
+    /**
+     * Records that this server or its cluster writes the backup, which clears any conflict and the saved wait for the
+     * lease.
+     */
     synchronized void recordUpload() {
         recordMatch();
         record(Kind.NONE, "");
         statusFile.saveLeaseObservation(null);
     }
 
-    /** Whether a clone was seen, and the operator has not deleted the record of it. */
+    /** Returns whether a clone has been detected, and the operator has not deleted the conflict file since. */
     synchronized boolean isCloned() {
         if (conflict.kind() == Kind.CLONED && stored && isConflictFileDeleted()) {
             conflict = BackupConflict.none(url);

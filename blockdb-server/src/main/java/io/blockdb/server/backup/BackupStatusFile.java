@@ -19,12 +19,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The file {@code BACKUP_STATUS}, in which a server process leaves three facts about the continuous backup to its
- * successor: up to when the backup was complete, whether the final upload is still owed, and how long the lease of
- * another process has been watched. Each of them errs on the safe side when it is outdated, so a failure to write the
- * file is only logged, and a corrupt file counts as the work of a crashed process that knew nothing.
+ * The file {@code BACKUP_STATUS}, in which a server process records three facts about the continuous backup for the
+ * next process: up to when the backup was complete, whether the final upload is still owed, and how long another
+ * process's lease has been observed. An outdated file errs on the safe side, so a failure to write it is only logged. A
+ * corrupt file is treated as left by a crash, with an unknown lag.
  *
- * <p>Threading: any thread.
+ * <p>Thread-safe.
  */
 final class BackupStatusFile {
     private static final Logger LOG = LoggerFactory.getLogger(BackupStatusFile.class);
@@ -36,7 +36,7 @@ final class BackupStatusFile {
     private final Path directory;
     private final long startedNanos;
 
-    /** Null if the lag is not known. */
+    /** The wall-clock time before which the backup has all writes, or null if that is not known. */
     private @Nullable Instant completeAt;
 
     private boolean uploadOwed;
@@ -44,7 +44,7 @@ final class BackupStatusFile {
     private boolean savedByThisProcess;
     private boolean failureLogged;
 
-    /** An observation, with the wall clock and the monotonic clock of the moment at which it was accurate. */
+    /** A lease observation, with the readings of the wall clock and the monotonic clock at which it was accurate. */
     private record SavedObservation(LeaseObservation observation, Instant time, long nanos) {}
 
     BackupStatusFile(BackupEnvironment environment, Path directory) {
@@ -107,7 +107,7 @@ final class BackupStatusFile {
             stored.setProperty("lease.saved_at_nanos", Long.toString(lease.nanos()));
         }
         try {
-            // A directory without a database may be somebody else's.
+            // Write nothing into a directory without a database, because it may belong to something else.
             if (files.exists(directory.resolve("ledger"))) {
                 ByteArrayOutputStream bytes = new ByteArrayOutputStream();
                 stored.store(bytes, null);
@@ -128,7 +128,7 @@ final class BackupStatusFile {
         }
     }
 
-    /** The backup has all writes before this time of the wall clock. Null if that is not known. */
+    /** Returns the wall-clock time before which the backup has all writes, or null if that is not known. */
     synchronized @Nullable Instant completeAt() {
         return completeAt;
     }
@@ -138,7 +138,9 @@ final class BackupStatusFile {
         save();
     }
 
-    /** Whether a server on this directory may have acknowledged writes since the last final upload that succeeded. */
+    /**
+     * Returns whether a server on this directory may have acknowledged writes since the last successful final upload.
+     */
     synchronized boolean isUploadOwed() {
         return uploadOwed;
     }
@@ -151,9 +153,10 @@ final class BackupStatusFile {
     }
 
     /**
-     * The saved observation, aged by a lower bound of the time since then; or null. Neither clock alone gives such a
-     * bound: the wall clock may have been stepped, and the monotonic clock is shared between processes only until the
-     * next boot. If they agree, neither has happened. Otherwise only the uptime of this process counts.
+     * Returns the saved lease observation, aged by a lower bound of the time since it was saved, or null if there is
+     * none. Neither clock alone gives such a bound: the wall clock may have been stepped, and the monotonic clock is
+     * comparable between processes only until the next boot. If the two agree, neither has happened. Otherwise only
+     * this process's uptime counts.
      */
     synchronized @Nullable LeaseObservation leaseObservation() {
         if (lease == null) {

@@ -41,40 +41,49 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the continuous backup while this node leads: the uploads, the maintenance and the lease, each in a thread. It
- * reads from the ledgers and keeps no queue, so a bucket that fails costs neither time nor space. The other members ask
- * the bucket only how far an erasure is.
+ * Runs the continuous backup while this node is the leader. Uploads, maintenance and lease renewal each have a thread.
+ * It reads from the ledgers and keeps no queue, so a failing bucket neither delays writes nor consumes space. A
+ * follower reads the bucket only to see whether the backup exists and how far erasures have got, unless it must upload
+ * as it stops.
  *
- * <p>Threading: any thread.
+ * <p>Thread-safe.
  */
 public final class BackupTask implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(BackupTask.class);
 
-    private static final Duration PAUSE_MAX = Duration.ofSeconds(30);
+    private static final Duration INTERVAL_MAX = Duration.ofSeconds(30);
 
-    /** Between two looks at the lease, whether this server holds it or waits for it. */
-    private static final Duration LEASE_PAUSE = Duration.ofSeconds(3);
+    /** The interval between two checks of the lease, whether this server holds it or waits for it. */
+    private static final Duration LEASE_CHECK_INTERVAL = Duration.ofSeconds(3);
 
-    /** Signing a large ledger for the first time is one long step. */
+    /**
+     * How long a background task may go without progress before it is reported as stuck. It is long because signing a
+     * large ledger for the first time reports no progress.
+     */
     private static final Duration STUCK_AFTER = Duration.ofMinutes(30);
 
-    /** A longer wait for another writer shows that it is alive. */
+    /**
+     * The longest normal wait for another writer's lease to expire. A longer wait means that the other writer is alive.
+     */
     private static final Duration WAIT_MAX = Duration.ofMinutes(5);
 
-    /** Between two steps of the shutdown. */
+    /** The polling interval while the shutdown waits for the final upload. */
     private static final Duration SHUTDOWN_PAUSE = Duration.ofMillis(50);
 
     private final Node node;
     private final Environment.Clock clock;
     private final Duration interval;
 
-    /** Between two looks at the work. A short lock needs its renewal and its pack sooner. */
+    /**
+     * The interval at which the background tasks look for work. It is shorter for a short object lock, whose objects
+     * must be renewed or packed sooner.
+     */
     private final Duration period;
 
     private final Bucket dataDirectory;
     private final String keyId;
 
-    /** Null if the settings name no bucket. */
+    /** The writer of the backup, or null if no backup is configured. */
     private final @Nullable ContinuousBackup backup;
 
     private final @Nullable FinalUpload finalUpload;
@@ -88,32 +97,41 @@ public final class BackupTask implements AutoCloseable {
     private final BackupProgress progress;
     private final Duty copying;
 
-    /** Health does not list it. If a renewal fails here, {@link #copying} tries it too, and reports that. */
+    /**
+     * The background task that renews the lease. Health reports omit it, because {@link #copying} also attempts a
+     * failed renewal, and reports the failure.
+     */
     private final Duty leasing;
 
-    /** These three share a thread. A bucket that refuses one of them must not hold up the others. */
+    /**
+     * The background task that removes erased values. It shares the maintenance thread with {@link #locking} and
+     * {@link #packing}, but they are separate tasks, so that one that keeps failing does not block the others.
+     */
     private final Duty erasing;
 
     private final Duty locking;
     private final Duty packing;
 
     private volatile boolean closing;
-    private volatile String stopped = "";
+    private volatile String stopReason = "";
 
-    /** Who else writes to the bucket, as a sentence; or empty. */
+    /** A message about the other process that holds the lease, or empty if this server is not waiting for the lease. */
     private volatile String otherWriter = "";
 
-    /** When the present wait for {@link #otherWriter} began. */
+    /** When the current wait for the lease began, by the monotonic clock. */
     private volatile long waitingSinceNanos;
 
     private final ErasureWaiters waiters;
 
-    /** Why the final upload has failed; null if it has not. */
+    /** Why the final upload has failed, or null if it has not. */
     private volatile @Nullable String finalUploadFailure;
 
     private final AtomicBoolean closed = new AtomicBoolean();
 
-    /** Shows each read of a shard as progress, because a first upload may take hours. */
+    /**
+     * Wraps a shard so that each read counts as progress of the background tasks. Otherwise a first upload, which may
+     * take hours, would be reported as stuck.
+     */
     private record Observed(BackupUploader uploader, int shard, List<Duty> duties) implements BackupShard {
         @Override
         public List<byte[]> syncedFrames(long from, long end) throws IOException {
@@ -128,12 +146,12 @@ public final class BackupTask implements AutoCloseable {
         }
     }
 
-    /** A piece of the maintenance. Returns whether there may be more to do. */
+    /** A small unit of backup maintenance, which returns whether there may be more to do. */
     private interface Work {
         boolean run(BucketMaintenance maintenance) throws IOException;
     }
 
-    /** Begins to work, if the settings name a bucket. */
+    /** Starts the backup's background tasks, if a bucket is configured. */
     public BackupTask(Node node, ServerConfig config, BackupState state, NodeDuties duties) {
         this(node, BackupFeed.of(node), new NodeReplicas(node), config, state, duties);
     }
@@ -153,8 +171,8 @@ public final class BackupTask implements AutoCloseable {
         this.interval = config.get(BackupSettings.INTERVAL);
         Duration lock = config.get(BackupSettings.LOCK);
         this.period = lock.isZero()
-                ? PAUSE_MAX
-                : Collections.min(List.of(PAUSE_MAX, lock.dividedBy(8).plus(HURRY)));
+                ? INTERVAL_MAX
+                : Collections.min(List.of(INTERVAL_MAX, lock.dividedBy(8).plus(HURRY)));
         this.dataDirectory = state.directoryAsBucket();
         BackupEncryption keys = readKeys(config);
         this.keyId = keys.ids().stream().findFirst().orElse("");
@@ -168,8 +186,8 @@ public final class BackupTask implements AutoCloseable {
                 .behind("seconds", () -> uploader.leads() ? lag().toSeconds() : 0);
         this.waiters = new ErasureWaiters(copying::wake);
         this.leasing = new Duty("backup_lease", "renewing the lease on the continuous backup", this::keepLease, clock)
-                .every(LEASE_PAUSE)
-                .retryAfter(LEASE_PAUSE, LEASE_PAUSE);
+                .every(LEASE_CHECK_INTERVAL)
+                .retryAfter(LEASE_CHECK_INTERVAL, LEASE_CHECK_INTERVAL);
         this.erasing = duty(
                         "backup_erasure",
                         "removing erased values from the backup",
@@ -231,37 +249,46 @@ public final class BackupTask implements AutoCloseable {
         state.lag().save();
     }
 
-    /** The start has checked the file. If it has gone since then, nothing is uploaded. */
+    /**
+     * Reads the backup's encryption keys. The file was checked at startup, and if it has become unreadable since, the
+     * backup is stopped.
+     */
     private BackupEncryption readKeys(ServerConfig config) {
         try {
             return BackupSettings.encryption(config);
         } catch (IOException e) {
-            stopped = e.getMessage() + ". Then start the server again";
+            stopReason = e.getMessage() + ". Then start the server again";
             return BackupEncryption.NONE;
         }
     }
 
-    /** The id of the key that encrypts the backup; empty if there is none. */
+    /** Returns the id of the key that encrypts the backup, or an empty string if there is none. */
     public String keyId() {
         return keyId;
     }
 
-    /** The list of backup copies, which the continuous backup keeps too. */
+    /** Returns the tracker of all members' snapshot backups, whose list is also stored in the continuous backup. */
     public MemberCopies copies() {
         return copies;
     }
 
-    /** The continuous backups that this database has left behind, and that may have a block with this time. */
+    /**
+     * Returns the locations of this database's former continuous backups that may contain a block with the given
+     * timestamp, in microseconds since the epoch.
+     */
     public List<String> formerLocations(long micros) throws IOException {
         return host.formerLocations(micros);
     }
 
-    /** All warnings that the engine may give about continuous backups, because it does not know that a server runs. */
+    /**
+     * Returns every warning about continuous backups that the storage engine may add to an erasure. The engine assumes
+     * that no server is running, so the server removes these warnings.
+     */
     public List<String> warningsWithoutServer() throws IOException {
         return host.formerBackups().warningsWithoutServer(0);
     }
 
-    /** How far the backup is, whichever member writes it. */
+    /** Returns a view of how many blocks the backup has, whichever member writes it. */
     public BackupProgress progress() {
         return progress;
     }
@@ -270,22 +297,25 @@ public final class BackupTask implements AutoCloseable {
         if (hasStopped()) {
             return Long.MAX_VALUE;
         }
-        // A backup that fails or waits keeps its own pauses.
+        // A backup that is failing, or waiting for the lease, keeps its own retry schedule.
         if (urgent && copying.failure() == null && !isWaiting() && uploader.requestUpload()) {
             copying.wake();
         }
         return uploader.restorableBlocks(shard);
     }
 
-    private @Nullable String finding(Function<BucketMaintenance, @Nullable String> question) {
-        return backup != null && uploader.writes() ? question.apply(backup.maintenance()) : null;
+    private @Nullable String finding(Function<BucketMaintenance, @Nullable String> query) {
+        return backup != null && uploader.writes() ? query.apply(backup.maintenance()) : null;
     }
 
     private long erasuresLeft() {
         return backup != null && uploader.writes() ? backup.erasuresLeft() : 0;
     }
 
-    /** Erasures follow the blocks. So while no block is copied, nobody knows how many of them wait. */
+    /**
+     * Returns whether erasures cannot reach the backup because this leader uploads no blocks. An erasure is found only
+     * when its block is uploaded, so the number of pending ones is then unknown.
+     */
     private boolean blocksErasures() {
         return uploader.leads() && (hasStopped() || isWaiting() || copying.keepsFailing());
     }
@@ -293,12 +323,12 @@ public final class BackupTask implements AutoCloseable {
     private Duty duty(String name, String work, Duty.Step step) {
         return new Duty(name, work, step, clock)
                 .every(period)
-                .retryAfter(Collections.min(List.of(interval, Duration.ofSeconds(1))), PAUSE_MAX)
+                .retryAfter(Collections.min(List.of(interval, Duration.ofSeconds(1))), INTERVAL_MAX)
                 .awaitedWhen(() -> isAwaited())
                 .stuckAfter(STUCK_AFTER);
     }
 
-    /** Adds the metrics and the warning of the backup. */
+    /** Registers the backup's metrics and health warnings. */
     public void bindTo(Metrics metrics, Warnings warnings) {
         warnings.derive("backup", this::problem);
         node.reportWarning(this::lastingProblem);
@@ -323,22 +353,27 @@ public final class BackupTask implements AutoCloseable {
                         (double) erasuresLeft());
     }
 
-    /** As {@link BucketMaintenance#lockedUntil}; null unless this node writes the backup. */
+    /**
+     * Returns the earliest expiry of the object locks that a restore needs ({@link BucketMaintenance#lockedUntil}), or
+     * null if it is unknown or this node is not the leader.
+     */
     public @Nullable Instant lockedUntil() {
         return backup != null && uploader.leads() ? backup.maintenance().lockedUntil() : null;
     }
 
-    /** As {@link Bucket#location}; empty if no backup is configured. */
+    /**
+     * Returns the backup's canonical location ({@link Bucket#location}), or an empty string if no backup is configured.
+     */
     public String location() {
         return state.address().location();
     }
 
-    /** Whether a backup is configured. */
+    /** Returns whether a continuous backup is configured. */
     public boolean isOn() {
         return backup != null;
     }
 
-    /** The state in {@code /health}. */
+    /** Returns the backup's state as {@code /health} reports it. */
     public String stateName() {
         if (hasStopped() || !startCheck.ahead().isEmpty()) {
             return "stopped";
@@ -349,37 +384,41 @@ public final class BackupTask implements AutoCloseable {
         return uploader.hasBegun() ? "active" : "standby";
     }
 
-    /** Whether this node writes the backup now. */
+    /** Returns whether this node currently writes the backup. */
     private boolean isActive() {
         return uploader.leads() && !isWaiting();
     }
 
-    /** Whether this node would write the backup, but another database does. */
+    /** Returns whether this node would write the backup, but is waiting for another process's lease. */
     private boolean isWaiting() {
         return !otherWriter.isEmpty();
     }
 
-    /** Whether only a new start with other settings helps. */
+    /** Returns whether the backup has stopped until the server is restarted. */
     private boolean hasStopped() {
-        return !stopped.isEmpty();
+        return !stopReason.isEmpty();
     }
 
     /**
-     * Says that the backup has blocks that the database lacks, and what to do. Null unless the leader has found that.
+     * Returns a message, with advice, if the backup has blocks that the database lacks. Returns null unless this member
+     * or the leader has found that.
      */
     public @Nullable String whyAhead() {
         return isOn() ? startCheck.whyAhead() : null;
     }
 
-    /** Completes if the server must stop, because it was restored or copied back, and the backup is ahead. */
+    /**
+     * Returns a future that completes with the reason if the server must exit, for example because its data directory
+     * was restored or rolled back, and the backup is ahead of it.
+     */
     public CompletableFuture<IOException> refusal() {
         return startCheck.refusal();
     }
 
-    /** What is wrong, as a sentence; empty if nothing is. */
+    /** Returns a sentence that describes the backup's most serious problem, or an empty string if there is none. */
     public String problem() {
         return Stream.of(
-                        sentence("has stopped", stopped),
+                        sentence("has stopped", stopReason),
                         sentence("has stopped", startCheck.ahead()),
                         sentence("fails, and is tried again", copying.failure()),
                         sentence("waits", otherWriter),
@@ -394,11 +433,14 @@ public final class BackupTask implements AutoCloseable {
                 .orElse("");
     }
 
-    /** As {@link #problem}, but not the single failure at a change of the leader, or the usual wait for the lease. */
+    /**
+     * Returns the backup's {@link #problem}, unless it is transient: a single failure, as at a leader change, or the
+     * normal wait for the lease.
+     */
     private String lastingProblem() {
-        boolean passing =
+        boolean isTransient =
                 isWaiting() ? isWaitUsual() && !state.isCloned() : copying.failure() != null && !copying.keepsFailing();
-        return passing && !hasStopped() ? "" : problem();
+        return isTransient && !hasStopped() ? "" : problem();
     }
 
     private boolean isWaitUsual() {
@@ -410,18 +452,26 @@ public final class BackupTask implements AutoCloseable {
     }
 
     /**
-     * Writes that are older than this are in the backup. Zero without a backup, and under a leader of an older release.
+     * Returns the backup lag: all writes older than this are in the backup. Zero if no backup is configured, or the
+     * leader's release does not send its lag.
      */
     public Duration lag() {
         return !isOn() || members.isLagUnknown() ? Duration.ZERO : state.lag().get();
     }
 
-    /** Whether the bucket may still have the value that the entry with a sequence has erased. */
+    /**
+     * Returns whether the backup may still contain an erased value.
+     *
+     * @param erasure the sequence of the erasure entry, not that of the value
+     */
     public boolean isPending(int shard, long erasure) {
         return erasure >= pendingFrom(shard);
     }
 
-    /** The first sequence for which {@link #isPending} holds; {@link Long#MAX_VALUE} without a backup. */
+    /**
+     * Returns the lowest sequence of an erasure entry that may not have been carried out in the backup, or
+     * {@link Long#MAX_VALUE} if no backup is configured.
+     */
     public long pendingFrom(int shard) {
         if (backup == null) {
             return Long.MAX_VALUE;
@@ -430,17 +480,23 @@ public final class BackupTask implements AutoCloseable {
         return erasedBelow.isEmpty() ? 0 : erasedBelow.get(shard);
     }
 
-    /** Waits until an erasure is no longer pending, or the time is over. */
-    public void awaitErased(int shard, long erasure, Duration patience) {
-        waiters.await(() -> isIdleForGood() || !isPending(shard, erasure), patience);
+    /**
+     * Waits until the erasure entry with the given sequence has been carried out in the backup, the backup stops, or
+     * the timeout expires.
+     */
+    public void awaitErased(int shard, long erasure, Duration timeout) {
+        waiters.await(() -> isIdleForGood() || !isPending(shard, erasure), timeout);
     }
 
-    /** Waits until {@link #isPending} knows what the leader has done before this call, or the time is over. */
-    public void refresh(Duration patience) {
-        waiters.awaitRound(() -> isIdleForGood() || uploader.leads(), patience);
+    /**
+     * On a follower, waits until {@link #isPending} reflects the erasures that the leader has carried out before this
+     * call, or the timeout expires.
+     */
+    public void refresh(Duration timeout) {
+        waiters.awaitRound(() -> isIdleForGood() || uploader.leads(), timeout);
     }
 
-    /** Whether a request, or the shutdown, is waiting for the background tasks. */
+    /** Returns whether a request, or the shutdown, is waiting for the background tasks. */
     private boolean isAwaited() {
         return closing || !waiters.isEmpty();
     }
@@ -452,9 +508,10 @@ public final class BackupTask implements AutoCloseable {
     private StepResult round() throws IOException {
         try {
             if (hasStopped()) {
-                return StepResult.stopped(stopped);
+                return StepResult.stopped(stopReason);
             }
-            // A refused start must not record the backup as seen, or the next start would not be checked.
+            // Wait until the database is open. A rejected start must not record the backup as seen, or the next start
+            // would be checked less strictly.
             if (!BackupShutdown.isOpen(node)) {
                 return StepResult.STANDBY.nextIn(HURRY);
             }
@@ -462,15 +519,16 @@ public final class BackupTask implements AutoCloseable {
             otherWriter = "";
             erasing.wake();
             boolean hurry = result.equals(StepResult.MORE) || isAwaited();
-            // Even with a long interval, a server must soon notice that it leads, or that its lease is not renewed.
-            Duration pause = hurry ? HURRY : LEASE_PAUSE;
+            // Even with a long upload interval, a server must soon notice that it has become leader, or that its lease
+            // is not being renewed.
+            Duration pause = hurry ? HURRY : LEASE_CHECK_INTERVAL;
             return result.nextIn(closing ? HURRY : Collections.min(List.of(uploader.untilDue(), pause)));
         } catch (BackupInUseException inUse) {
             return awaitLease(inUse);
         } catch (BackupMissingException missing) {
-            throw missing; // The disk may be mounted again.
-        } catch (BackupRefusedException refused) {
-            return stop(refused);
+            throw missing; // Retry, because the disk may be mounted again.
+        } catch (BackupRefusedException rejection) {
+            return stop(rejection);
         } finally {
             waiters.signalEndOfRound();
         }
@@ -480,7 +538,7 @@ public final class BackupTask implements AutoCloseable {
         try {
             Objects.requireNonNull(finalUpload).attempt();
         } finally {
-            packing.wake(); // It repairs the damage that the attempt may have found.
+            packing.wake(); // That task repairs any corruption that the attempt has found.
         }
         return StepResult.STANDBY;
     }
@@ -490,18 +548,21 @@ public final class BackupTask implements AutoCloseable {
             waitingSinceNanos = clock.nanos();
         }
         otherWriter = String.valueOf(inUse.getMessage());
-        Duration pause = isWaitUsual() || closing ? LEASE_PAUSE : PAUSE_MAX;
+        Duration pause = isWaitUsual() || closing ? LEASE_CHECK_INTERVAL : INTERVAL_MAX;
         Duration untilExpiry = Objects.requireNonNullElse(inUse.untilExpiry(), pause);
         return StepResult.paused(otherWriter).nextIn(Collections.min(List.of(pause, untilExpiry)));
     }
 
-    private StepResult stop(BackupRefusedException refused) {
+    private StepResult stop(BackupRefusedException rejection) {
         String ahead = startCheck.ahead();
-        stopped = ahead.isEmpty() ? refused.getMessage() + ". Then start the server again" : ahead;
-        return StepResult.stopped(stopped);
+        stopReason = ahead.isEmpty() ? rejection.getMessage() + ". Then start the server again" : ahead;
+        return StepResult.stopped(stopReason);
     }
 
-    /** Runs beside the rounds, so that a slow upload or a long interval does not let the lease expire. */
+    /**
+     * Exchanges lease tokens and the conflict with the other members and, on the leader, renews the lease. Runs on its
+     * own thread, so that a slow upload or a long interval does not let the lease expire.
+     */
     private StepResult keepLease() throws IOException {
         ContinuousBackup writer = Objects.requireNonNull(backup);
         if (closing || !BackupShutdown.isOpen(node)) {
@@ -509,8 +570,10 @@ public final class BackupTask implements AutoCloseable {
         }
         members.exchangeTokens();
         state.lag().saveIfDue();
+        // A leader of an older release never reports a successful comparison. It stops this member if the backup is
+        // ahead.
         if (members.runsOlderRelease(node.leaderId())) {
-            state.endUncompared(); // That leader reports no match. It stops this member if the backup is ahead.
+            state.endUncompared();
         }
         if (node.leaderId().equals(node.nodeId())) {
             startCheck.tellMembers(!hasStopped() && !writer.restorableBlocks().isEmpty());
@@ -530,25 +593,27 @@ public final class BackupTask implements AutoCloseable {
             return StepResult.STANDBY;
         }
         try {
-            // Without a pause, one duty would keep the thread until it has nothing left to do.
+            // Pause briefly, or one background task would occupy the shared thread until it has nothing left to do.
             return work.run(Objects.requireNonNull(backup).maintenance())
                     ? StepResult.MORE.nextIn(Duration.ofMillis(1))
                     : StepResult.DONE;
-        } catch (BackupRefusedException refused) {
-            uploader.report(refused);
+        } catch (BackupRefusedException rejection) {
+            uploader.report(rejection);
             copying.wake();
-            throw refused;
+            throw rejection;
         } finally {
             waiters.signal();
         }
     }
 
-    /** After {@link #close}: whether the final upload has failed, and no other member has taken it over. */
+    /**
+     * Returns whether the final upload has failed, and no other member has taken it over. Call it after {@link #close}.
+     */
     public boolean lacksLastWrites() {
         return finalUploadFailure != null;
     }
 
-    /** Takes a step of the {@link BackupShutdown}, and returns whether {@link #close} need not wait any longer. */
+    /** Advances the {@link BackupShutdown}, and returns whether {@link #close} can stop waiting. */
     boolean continueShutdown() {
         members.announceStop();
         if (finalUpload == null) {
@@ -567,7 +632,10 @@ public final class BackupTask implements AutoCloseable {
         return shutdown.step();
     }
 
-    /** Waits until the backup has the writes that this server has acknowledged. Call it when no more can follow. */
+    /**
+     * Waits until the backup has the writes that this server has acknowledged, another member takes them over, or the
+     * upload fails. Then stops the background tasks. Call it once the server acknowledges no more writes.
+     */
     @Override
     public void close() {
         if (closed.getAndSet(true)) {

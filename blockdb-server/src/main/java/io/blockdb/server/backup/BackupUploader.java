@@ -17,14 +17,17 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Uploads new blocks to the continuous backup. A leader first compares the backup with the database. A follower only
- * reads how far the leader is, unless it must upload as it stops.
+ * Uploads new blocks to the continuous backup, in rounds on the upload thread. A leader first compares the backup with
+ * the database. A follower only reads the leader's progress from the bucket, unless it must upload as it stops.
  *
- * <p>Threading: the upload thread calls the methods that take the writer, and {@link #untilDue}. Any thread may call
+ * <p>The methods that take the writer, and {@link #untilDue}, are confined to the upload thread. Any thread may call
  * the others.
  */
 final class BackupUploader {
-    /** Between two rounds while somebody waits for an erasure, or a cut needs a later one. */
+    /**
+     * The interval between rounds while a caller waits for an erasure, or the last upload could not write a restore
+     * point.
+     */
     static final Duration HURRY = Duration.ofMillis(200);
 
     private final Node node;
@@ -41,20 +44,26 @@ final class BackupUploader {
     private volatile boolean leads;
     private volatile boolean begun;
 
-    /** Takes the writer's cuts while it reads from this member's own replicas; null while it reads from the feed. */
+    /**
+     * Takes the cross-shard snapshots while the writer reads from this member's own replicas; null while it reads from
+     * the {@link BackupFeed}.
+     */
     private volatile BackupSource.@Nullable Cuts cutsOfReplicas;
 
-    /** By shard: the blocks of this node's last complete upload. Empty while the backup may have lost them. */
+    /**
+     * By shard: the block count of this node's last complete upload. Empty before the first, and whenever the backup
+     * may have lost those blocks.
+     */
     private volatile List<Long> restorable = List.of();
 
-    /** Whether an upload is needed before it is due. */
+    /** Whether an upload has been requested before the interval has elapsed. */
     private final AtomicBoolean uploadWanted = new AtomicBoolean();
 
-    private final AtomicReference<@Nullable BackupRefusedException> maintenanceRefusal = new AtomicReference<>();
+    private final AtomicReference<@Nullable BackupRefusedException> maintenanceRejection = new AtomicReference<>();
 
     private long uploadAtNanos;
 
-    /** Whether a round has found that the database has all blocks of the backup. */
+    /** Whether a comparison or an upload has shown that the database has all of the backup's blocks. */
     private boolean compared;
 
     BackupUploader(
@@ -80,17 +89,20 @@ final class BackupUploader {
         this.uploadAtNanos = clock.nanos();
     }
 
-    /** The ledger from which the writer reads a shard now. */
+    /** Returns the source from which the writer currently reads a shard: the cluster, or this member's own replica. */
     BackupShard source(int shard) {
         return cutsOfReplicas == null ? feed.shards().get(shard) : replicas.shard(shard);
     }
 
-    /** Takes a cut of the {@link #source}s. */
+    /**
+     * Takes a consistent cross-shard snapshot of the current sources, and returns the height of each shard's last
+     * block.
+     */
     List<Long> takeCut() throws IOException {
         return Objects.requireNonNullElse(cutsOfReplicas, feed.cuts()).take();
     }
 
-    /** Notices a change of the leader, and returns whether this server leads. */
+    /** Resets the writer if this server has gained or lost the leadership, and returns whether it is the leader. */
     boolean updateRole(ContinuousBackup writer) {
         boolean leader = node.leaderId().equals(node.nodeId());
         if (leader != leads) {
@@ -99,15 +111,18 @@ final class BackupUploader {
             begun = false;
             leads = leader;
             cutsOfReplicas = null;
-            members.exchangeTokens(); // Before the first lease object, which a successor must recognise.
+            // Announce this process's token before it is written to the lease, so that the next leader can inherit the
+            // lease.
+            members.exchangeTokens();
         }
         return leader;
     }
 
     /**
-     * Does what is due.
+     * Runs one round: on the leader, compares and uploads if that is due.
      *
-     * @param awaited whether somebody waits for an erasure or for this round
+     * @param awaited whether a caller is waiting for an erasure or for this round, so that the leader uploads
+     *     immediately
      * @throws BackupRefusedException if no later round can succeed, unless it is a {@link BackupMissingException}
      */
     StepResult round(ContinuousBackup writer, boolean awaited) throws IOException {
@@ -120,12 +135,12 @@ final class BackupUploader {
             return StepResult.STANDBY;
         }
         cutsOfReplicas = null;
-        BackupRefusedException refused = maintenanceRefusal.getAndSet(null);
-        if (!compared || refused != null) {
+        BackupRefusedException rejection = maintenanceRejection.getAndSet(null);
+        if (!compared || rejection != null) {
             compare();
         }
-        if (refused != null && !(refused instanceof BackupMissingException)) {
-            throw refused;
+        if (rejection != null && !(rejection instanceof BackupMissingException)) {
+            throw rejection;
         }
         try {
             if (uploadWanted.getAndSet(false) || begin - uploadAtNanos >= 0 || awaited) {
@@ -134,13 +149,17 @@ final class BackupUploader {
             writer.watch();
             return StepResult.DONE;
         } catch (BackupRefusedException e) {
-            // Since the last comparison, a disk may have gone or come back, or another server may have written.
+            // Compare again: a disk may have been unmounted or remounted, or another server may have written to the
+            // backup.
             compare();
             return upload(writer, begin);
         }
     }
 
-    /** The writer would find a backup that is ahead too, but only after it has waited for the lease. */
+    /**
+     * Compares the database with the backup, and throws if uploads must not proceed. The writer would also detect a
+     * backup that is ahead, but only after waiting for the lease.
+     */
     private void compare() throws IOException {
         compared = false;
         restorable = List.of();
@@ -153,7 +172,7 @@ final class BackupUploader {
         writer.watch();
         compared = true;
         state.recordUpload();
-        host.rememberBackup(); // Even an unfinished first upload has values that an erasure must reach.
+        host.rememberBackup(); // Erasures must reach even an unfinished first upload.
         begun = true;
         boolean complete = writer.copy();
         if (!complete) {
@@ -169,23 +188,29 @@ final class BackupUploader {
     }
 
     /**
-     * Uploads from this member's own replicas, although it is not the leader. The writer only ever continues the
-     * history of its source, and conditional writes keep it apart from a leader that uploads at the same time.
+     * Uploads from this member's own replicas, without a leader or a quorum. That is safe because the writer only
+     * extends a backup whose history matches its source, and conditional writes fence it from a leader that uploads
+     * concurrently.
      *
-     * @return as {@link ContinuousBackup#copy}
+     * @return whether the backup now has a restore point for the snapshot
      */
     boolean uploadFromReplicas(ContinuousBackup writer, BackupSource.Cuts cuts) throws IOException {
         cutsOfReplicas = cuts;
         try {
             host.requireKeyAtOtherUrl();
             return writer.copy();
-        } catch (BackupRefusedException refused) {
-            // A leader may just have uploaded more than these replicas have, which is no conflict.
-            throw new IOException(refused.getMessage(), refused);
+        } catch (BackupRefusedException rejection) {
+            // Make the failure retryable: a leader may just have uploaded more than these replicas have, which is not a
+            // conflict.
+            throw new IOException(rejection.getMessage(), rejection);
         }
     }
 
-    /** A follower also looks until it has seen the backup once, so that it can miss it, or its key, before it leads. */
+    /**
+     * Runs a follower's round. If a caller is waiting, reads the erasure progress from the bucket. Otherwise probes the
+     * bucket until it has seen the backup once, so that it can later detect a missing backup, and detects a missing key
+     * before it becomes leader.
+     */
     private void follow(ContinuousBackup writer, boolean awaited) throws IOException {
         if (awaited) {
             writer.follow();
@@ -201,7 +226,10 @@ final class BackupUploader {
         }
     }
 
-    /** Follows the final upload of a server that stops. */
+    /**
+     * Uploads the last timestamps after a stopping server's final upload, and releases the lease unless the cluster
+     * keeps it.
+     */
     void release(ContinuousBackup writer) throws IOException {
         if (writes() && !writer.restorableBlocks().isEmpty()) {
             writer.copyStamps(state.directoryAsBucket());
@@ -211,30 +239,33 @@ final class BackupUploader {
         }
     }
 
-    /** Asks for an upload in the next round. Returns false if somebody has asked already. */
+    /** Requests an upload in the next round. Returns false if one is already requested. */
     boolean requestUpload() {
         return !uploadWanted.getAndSet(true);
     }
 
     /**
-     * Hands over what the maintenance has met. The next round compares before it gives up, because a disk may only be
-     * away.
+     * Passes a rejection from the maintenance thread to the upload thread. The next round compares with the backup
+     * before it gives up, because a disk may only be unmounted.
      */
-    void report(BackupRefusedException refused) {
-        maintenanceRefusal.set(refused);
+    void report(BackupRefusedException rejection) {
+        maintenanceRejection.set(rejection);
     }
 
-    /** Whether this server was the leader in the last round. */
+    /** Returns whether this server was the leader in the last round. */
     boolean leads() {
         return leads;
     }
 
-    /** Whether the backup is this server's job now, because it leads, or uploads from its own replicas. */
+    /**
+     * Returns whether this server is currently responsible for the backup, because it is the leader or uploads from its
+     * own replicas.
+     */
     boolean writes() {
         return leads || cutsOfReplicas != null;
     }
 
-    /** Whether this server leads, and has got the lease since it does. */
+    /** Returns whether this server is the leader, and has acquired the lease since it became leader. */
     boolean hasBegun() {
         return begun;
     }

@@ -21,26 +21,29 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Writes a backup of all shards on this member. It reads each shard from whichever member holds it at that moment.
+ * Writes a snapshot backup of all shards into a directory on this member. It reads each shard from whichever member
+ * currently has a replica.
  *
- * <p>Threading: any thread.
+ * <p>Thread-safe.
  */
 public final class ClusterBackup {
-    /** Signing reads back all blocks that were not signed yet. */
-    private static final Duration SIGNING_PATIENCE = Duration.ofMinutes(10);
+    /**
+     * The timeout of a request to sign. It is long because signing first reads back all blocks that are not signed yet.
+     */
+    private static final Duration SIGNING_TIMEOUT = Duration.ofMinutes(10);
 
-    private static final Duration READING_PATIENCE = Duration.ofSeconds(30);
+    private static final Duration READ_TIMEOUT = Duration.ofSeconds(30);
 
-    private static final long NEW_KEY_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final long KEY_WAIT_NANOS = TimeUnit.SECONDS.toNanos(5);
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
     private final NodeShards shards;
     private final NodeShards.ServiceLocator<BackupSource> offered;
 
-    /** Also offers the replicas of this member to the backups of the others. */
+    /** Registers this member's replicas, so that the other members can read them for their own snapshot backups. */
     public ClusterBackup(NodeShards shards) {
         this.shards = shards;
-        this.offered = shards.offer(BackupSource.class, READING_PATIENCE, shard -> new OwnReplica(shards.node(shard)));
+        this.offered = shards.offer(BackupSource.class, READ_TIMEOUT, shard -> new OwnReplica(shards.node(shard)));
     }
 
     public BackupReport write(Path directory) throws IOException {
@@ -51,10 +54,13 @@ public final class ClusterBackup {
         return shards.node(0).database().shardBackups().write(directory, sources, this::cut);
     }
 
-    /** A replica serves a moment before it has a key. The cut waits for that key, so that any replica can sign it. */
+    /**
+     * Takes a consistent cross-shard snapshot. A new replica serves shortly before it has a signing key, so this first
+     * waits up to five seconds for such keys, so that any replica can sign the snapshot.
+     */
     private List<Long> cut() throws IOException {
         long begin = System.nanoTime();
-        while (expectsKey(shards.all().replicas().topology()) && System.nanoTime() - begin < NEW_KEY_NANOS) {
+        while (expectsKey(shards.all().replicas().topology()) && System.nanoTime() - begin < KEY_WAIT_NANOS) {
             LockSupport.parkNanos(PAUSE_NANOS);
         }
         return shards.all().reads().cut().heights();
@@ -70,7 +76,7 @@ public final class ClusterBackup {
     private record AnyReplica(ShardService<BackupSource> service, int shard) implements BackupSource {
         @Override
         public Signed announce(String directory, long blocks) throws IOException {
-            return service.within(SIGNING_PATIENCE).call(shard, replica -> replica.announce(directory, blocks));
+            return service.within(SIGNING_TIMEOUT).call(shard, replica -> replica.announce(directory, blocks));
         }
 
         @Override
@@ -90,7 +96,10 @@ public final class ClusterBackup {
             return current().frames(from, end);
         }
 
-        /** A replica that is behind may lack blocks of the cut, and may not know that a value was erased. */
+        /**
+         * Waits until the replica has applied all committed blocks, and returns it. A lagging replica may lack blocks
+         * of the snapshot, and may still return an erased value.
+         */
         private BackupSource current() throws NotServedException {
             try {
                 node.awaitCurrent(Consistency.LINEARIZABLE, 0).join();

@@ -6,10 +6,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 
 /**
- * The request threads that wait for an erasure to reach the continuous backup. While there are any, the backup's
- * background tasks run without their usual pauses.
+ * Blocks the request threads that wait for an erasure to reach the continuous backup. While any are waiting, the
+ * backup's background tasks run without their usual pauses.
  *
- * <p>Threading: any thread.
+ * <p>Thread-safe.
  */
 final class ErasureWaiters {
     private final AtomicInteger count = new AtomicInteger();
@@ -24,7 +24,10 @@ final class ErasureWaiters {
         return count.get() == 0;
     }
 
-    /** Waits until a condition holds, or the time is over. The condition is evaluated after each {@link #signal}. */
+    /**
+     * Waits until the condition holds, or the timeout expires. The condition is evaluated again after each
+     * {@link #signal}.
+     */
     synchronized void await(BooleanSupplier done, Duration timeout) {
         if (done.getAsBoolean()) {
             return;
@@ -44,9 +47,11 @@ final class ErasureWaiters {
         }
     }
 
-    /** As {@link #await}, but also returns once a whole round of the upload thread has run since this call. */
+    /**
+     * Waits until the condition holds, the upload thread has run a whole round since this call, or the timeout expires.
+     */
     synchronized void awaitRound(BooleanSupplier done, Duration timeout) {
-        long wanted = endedRounds + 2; // The next round to end may have begun already.
+        long wanted = endedRounds + 2; // The next round to end may have begun before this call.
         await(() -> done.getAsBoolean() || endedRounds >= wanted, timeout);
     }
 

@@ -18,10 +18,10 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 
 /**
- * The work of the upload thread while the server stops. It uploads what {@link BackupShutdown} says is owed, reads the
- * end of the backup back to confirm that, and releases the lease.
+ * The work of the upload thread while the server stops. It uploads the blocks that {@link BackupShutdown} requires,
+ * reads the end of the backup back to confirm them, and releases the lease.
  *
- * <p>Threading: the upload thread.
+ * <p>Confined to the upload thread.
  *
  * @param erasuresRemain whether the maintenance thread is still removing erased values, for which it needs the lease
  */
@@ -34,7 +34,10 @@ record FinalUpload(
         BackupMembers members,
         BackupShutdown shutdown,
         BooleanSupplier erasuresRemain) {
-    /** Does the next piece of that work, and reports the outcome to the shutdown. */
+    /**
+     * Attempts the upload or, once that is done, the release of the lease. Reports the outcome to the
+     * {@link BackupShutdown}.
+     */
     void attempt() throws IOException {
         try {
             if (shutdown.isUploadPending() && upload()) {
@@ -53,17 +56,22 @@ record FinalUpload(
         }
     }
 
-    /** Returns whether the backup has the owed blocks. */
+    /**
+     * Uploads if this server is responsible for that, and returns whether the backup has the blocks that the shutdown
+     * requires.
+     */
     private boolean upload() throws IOException {
         boolean leader = uploader.updateRole(writer);
-        // A leader that has just lost its quorum would wait for a linearizable read until that times out.
+        // Check the quorum first, because a leader that has just lost it would block in a linearizable read until the
+        // timeout.
         if (leader && members.hasQuorum()) {
             try {
                 return uploader.round(writer, true).equals(StepResult.DONE) && confirmUpload();
-            } catch (BackupRefusedException refused) {
-                throw refused;
+            } catch (BackupRefusedException rejection) {
+                throw rejection;
             } catch (IOException e) {
-                // Neither the lease nor a quorum is needed if nothing has been written since the last upload.
+                // The failure does not matter if the backup is already complete. Checking that needs neither the lease
+                // nor a quorum.
                 if (writer.maintenance().damage() == null && isComplete(readEndAfter(e))) {
                     return true;
                 }
@@ -81,14 +89,17 @@ record FinalUpload(
             throw new IOException(bucket.url() + " has no backup, and only a leader begins one. Check that its disk is"
                     + " mounted, and start the cluster again");
         }
-        // The first blocks of the shards depend on nothing.
+        // Without a restore point, start from each shard's first block, which depends on no other shard.
         List<Long> uploaded = end.shards().size() == shutdown.owed().size()
                 ? blocksOf(end)
                 : Collections.nCopies(shutdown.owed().size(), 1L);
         return uploader.uploadFromReplicas(writer, () -> replicas.closedCut(uploaded)) && confirmUpload();
     }
 
-    /** Throws the earlier failure if the bucket does not answer, because that one has the advice for the operator. */
+    /**
+     * Reads the end of the backup after a failed upload. If that fails too, throws the upload's exception, which has
+     * the advice for the operator.
+     */
     private BackupEnd readEndAfter(IOException failure) throws IOException {
         try {
             return ContinuousBackup.endOf(bucket, keys);
@@ -98,11 +109,14 @@ record FinalUpload(
         }
     }
 
-    /** Follows a complete upload. Returns true, or throws why the backup still lacks writes. */
+    /**
+     * Confirms after a complete upload that the backup has the required blocks, and no known corruption. Returns true,
+     * or throws with the reason.
+     */
     private boolean confirmUpload() throws IOException {
-        String damage = writer.maintenance().damage();
-        if (damage != null) {
-            throw new IOException("the backup is corrupt, and not yet repaired: " + damage);
+        String corruption = writer.maintenance().damage();
+        if (corruption != null) {
+            throw new IOException("the backup is corrupt, and not yet repaired: " + corruption);
         }
         BackupEnd end = ContinuousBackup.endOf(bucket, keys);
         if (end.shards().isEmpty()) {
@@ -110,7 +124,7 @@ record FinalUpload(
         }
         if (!hasOwedBlocks(end)) {
             if (reachesOwed(writer.restorableBlocks())) {
-                writer.forget(); // The next attempt reads the bucket again, and repairs it.
+                writer.forget(); // The next attempt then reads the bucket again, and repairs the backup.
                 throw new IOException("the backup lacks restore points that this server has written");
             }
             throw new IOException("some acknowledged writes are only on members that have stopped or do not answer."
@@ -136,7 +150,10 @@ record FinalUpload(
         return end.shards().stream().map(BackupEnd.Shard::blocks).toList();
     }
 
-    /** The number of blocks alone does not show that, because a clone may have written them. */
+    /**
+     * Returns whether the backup has the blocks that the shutdown requires. It also compares hashes, because a clone
+     * may have written the same number of blocks.
+     */
     private boolean hasOwedBlocks(BackupEnd end) throws IOException {
         if (!reachesOwed(blocksOf(end))) {
             return false;
@@ -147,7 +164,7 @@ record FinalUpload(
                 differing.add(ledger);
             }
         }
-        // A replica that is merely behind the backup has no writes of its own.
+        // A replica that merely lags behind the backup also differs from it, but has no writes that the backup lacks.
         return differing.isEmpty()
                 || ContinuousBackup.difference(bucket, keys, differing, List.of())
                         .own()

@@ -32,31 +32,33 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compares a data directory with its continuous backup before it is served, and carries out the {@link BackupDecision}.
- * The directory may have been restored, replaced by an older copy, or lost. {@link LateStartCheck} compares again once
- * the server runs.
+ * Compares a data directory with its continuous backup before the server serves it, and carries out the
+ * {@link BackupDecision}. This detects a directory that was restored, replaced by an older copy, or lost.
+ * {@link LateStartCheck} compares again once the server runs.
  *
- * <p>Threading: one thread at a time.
+ * <p>Not thread-safe.
  */
 public final class FirstStartCheck {
     private static final Logger LOG = LoggerFactory.getLogger(FirstStartCheck.class);
-    private static final long PATIENCE_SECONDS = 15;
+    private static final long TIMEOUT_SECONDS = 15;
 
-    /** An outage of the bucket must not hold up an ordinary restart for long. */
-    private static final long RESTART_PATIENCE_SECONDS = 3;
+    /**
+     * The timeout for reading the backup at an ordinary restart, which an outage of the bucket must not delay for long.
+     */
+    private static final long RESTART_TIMEOUT_SECONDS = 3;
 
     private final ServerConfig config;
     private final BackupState state;
     private final Path directory;
     private final FileSystem files;
 
-    /** Null if there is nothing to check. */
+    /** The backup's bucket, or null if no backup is configured. */
     private final @Nullable Bucket bucket;
 
     private final Standing standing;
 
-    /** Whether the directory has continued the backup, and knows of no conflict. */
-    private final boolean ordinary;
+    /** Whether this is an ordinary restart: the directory has used this backup before, and has no recorded conflict. */
+    private final boolean ordinaryRestart;
 
     private boolean endRead;
     private Optional<BackupEnd> end = Optional.empty();
@@ -68,17 +70,18 @@ public final class FirstStartCheck {
         this.files = state.environment().files();
         this.bucket = state.environment().bucket();
         this.standing = bucket != null && files.exists(directory.resolve("ledger")) ? state.standing() : Standing.NEW;
-        this.ordinary = standing == Standing.CONTINUED && state.conflict().kind() == Kind.NONE;
+        this.ordinaryRestart =
+                standing == Standing.CONTINUED && state.conflict().kind() == Kind.NONE;
     }
 
-    /** Checks the directory of a single server, before it is opened for writing. */
+    /** Checks the directory of a standalone server, before it is opened for writing. */
     public void checkDirectory(Options options) throws BackupRefusedException {
         try {
             if (bucket == null) {
                 if (MemberFiles.ledgerId(directory) == null) {
                     checkNewDatabase(Kind.REFUSED);
                 }
-            } else if (!ordinary
+            } else if (!ordinaryRestart
                     || (end(bucket).isPresent() && end.orElseThrow().isAfterLastClose(files, directory))) {
                 BackupFinding found = compare(bucket, 0, options);
                 decide(standing, found, Kind.REFUSED);
@@ -87,20 +90,21 @@ public final class FirstStartCheck {
                     state.lag().recordBackupEnd(end.orElseThrow().time());
                 }
             }
-        } catch (BackupRefusedException refused) {
-            throw refused;
+        } catch (BackupRefusedException rejection) {
+            throw rejection;
         } catch (NoDatabaseException e) {
             checkNewDatabase(Kind.REFUSED);
         } catch (IOException e) {
-            // The server opens it next, and reports what is wrong.
+            // The server opens the database next, and reports the actual problem.
             LOG.debug("{} was not compared with its backup: {}", directory, e.toString());
             decide(standing, Plain.UNKNOWN, Kind.REFUSED);
         }
     }
 
     /**
-     * Checks the directory of a member whose cluster was refused. Otherwise it would serve until a leader has compared
-     * again. Any other member may lack blocks, because it gets them from the cluster.
+     * Checks a cluster member's directory before it is opened, but only if it has recorded that the cluster must not
+     * start. Without this check, the member would serve until a leader has compared again. Other members are not
+     * checked, because they get missing blocks from the cluster.
      */
     public void checkMember(Options options) throws BackupRefusedException {
         if (bucket == null || state.conflict().kind() != Kind.REFUSED) {
@@ -110,15 +114,15 @@ public final class FirstStartCheck {
             if (config.get(ClusterSettings.SHARDS) == 1) {
                 decide(standing, compare(bucket, 0, options), Kind.REFUSED);
             } else {
-                // One shard says too little about a fork of the whole database, so only a match of all ends the
-                // refusal.
+                // One shard is not enough to assess a fork of the whole database, so the start is allowed only if all
+                // shards match.
                 decide(standing, allShardsMatch(bucket, options) ? Plain.MATCHING : Plain.UNKNOWN, Kind.REFUSED);
             }
             if (state.conflict().kind() == Kind.REFUSED) {
                 state.record(Kind.NONE, "");
             }
-        } catch (BackupRefusedException refused) {
-            throw refused;
+        } catch (BackupRefusedException rejection) {
+            throw rejection;
         } catch (NoDatabaseException e) {
             state.record(Kind.REFUSED_AS_FOUNDER, state.conflict().reason());
         } catch (IOException e) {
@@ -127,23 +131,26 @@ public final class FirstStartCheck {
         }
     }
 
-    private boolean allShardsMatch(Bucket with, Options options) throws IOException {
+    private boolean allShardsMatch(Bucket backupBucket, Options options) throws IOException {
         for (int shard = 0; shard < config.get(ClusterSettings.SHARDS); shard++) {
-            if (files.exists(directoryOf(shard)) && compare(with, shard, options) != Plain.MATCHING) {
+            if (files.exists(directoryOf(shard)) && compare(backupBucket, shard, options) != Plain.MATCHING) {
                 return false;
             }
         }
         return true;
     }
 
-    /** Checks a ledger from which a member forms a group. It does that only if no other one has more blocks of it. */
+    /**
+     * Checks a ledger from which this member is about to form a Raft group. A member does that only if no other member
+     * has more blocks of the ledger.
+     */
     public void checkLedger(int shard, BlockDb database) throws IOException {
         boolean empty = database.engine().publishedBlocks() == 0;
         if (shard == 0 && empty) {
             checkNewDatabase(Kind.REFUSED_AS_FOUNDER);
         } else if (bucket != null && !empty && standing != Standing.CONTINUED) {
-            // A recovery records its loss only after this check, so the leader judges a directory that has continued
-            // the backup.
+            // A directory that has used the backup before is left to the leader's comparison, because a cluster
+            // recovery records its data loss only after this check.
             decide(Standing.NEW, compare(bucket, shard, database), Kind.REFUSED_AS_FOUNDER);
         }
     }
@@ -157,7 +164,11 @@ public final class FirstStartCheck {
         LOG.info("Creating a new database in {}", directory);
     }
 
-    /** @param refusal what to record if the server must not go on */
+    /**
+     * Carries out the {@link BackupDecision}: records any conflict, and throws if the server must not continue.
+     *
+     * @param refusal the kind of conflict to record in that case
+     */
     private void decide(Standing own, BackupFinding found, Kind refusal) throws BackupRefusedException {
         BackupDecision decision = BackupDecision.of(directory, own, state.conflict(), found);
         if (decision.action() == Action.REFUSE) {
@@ -166,7 +177,7 @@ public final class FirstStartCheck {
         }
         if (decision.action() == Action.SERVE_WITHOUT_BACKUP) {
             if (config.clustered()) {
-                state.record(Kind.DIVERGED, decision.reason()); // The leader judges what the cluster has committed.
+                state.record(Kind.DIVERGED, decision.reason()); // The leader compares again later.
             } else {
                 state.recordDivergenceAtStart(decision.reason());
             }
@@ -178,26 +189,26 @@ public final class FirstStartCheck {
         return shard == 0 ? directory : directory.resolve("shards").resolve(Integer.toString(shard));
     }
 
-    private BackupFinding compare(Bucket with, int shard, Options options) throws IOException {
+    private BackupFinding compare(Bucket backupBucket, int shard, Options options) throws IOException {
         try (BlockDb database = BlockDb.open(directoryOf(shard), options.withReadOnly(true))) {
             if (standing == Standing.CONTINUED) {
-                database.engine().requireWhole(); // A damaged ledger is served for reading.
+                database.engine().requireWhole(); // A corrupt ledger is served read-only, uncompared.
             }
-            return compare(with, shard, database);
+            return compare(backupBucket, shard, database);
         }
     }
 
-    private BackupFinding compare(Bucket with, int shard, BlockDb database) throws IOException {
+    private BackupFinding compare(Bucket backupBucket, int shard, BlockDb database) throws IOException {
         long blocks = database.engine().publishedBlocks();
-        BackupEnd found = blocks == 0 ? null : end(with).orElse(null);
+        BackupEnd found = blocks == 0 ? null : end(backupBucket).orElse(null);
         if (found == null) {
             return Plain.UNKNOWN;
         }
         if (shard == 0 && found.isOf(database.engine().ledgerId())) {
-            keep(found.copies(), database);
+            mergeCopies(found.copies(), database);
         }
         return BackupFinding.of(
-                with,
+                backupBucket,
                 BackupSettings.encryption(config),
                 found,
                 new BackupFinding.Database(
@@ -206,8 +217,11 @@ public final class FirstStartCheck {
                         database.principals()::list));
     }
 
-    /** If the operator goes on with a new URL, nothing reads this list again. */
-    private void keep(CopyList copies, BlockDb database) {
+    /**
+     * Merges the continuous backup's list of snapshot backups into the data directory's. If the operator switches to a
+     * new URL, nothing would read that list again.
+     */
+    private void mergeCopies(CopyList copies, BlockDb database) {
         try {
             database.shardBackups().updateCopies(config.get(ClusterSettings.NODE_ID), copies);
         } catch (IOException e) {
@@ -223,9 +237,12 @@ public final class FirstStartCheck {
         return end;
     }
 
-    /** Reads in another thread, because a mount or a connection may hang. Empty if that fails. */
+    /**
+     * Reads from the bucket on another thread, with a timeout, because a mount or a connection may hang. Returns empty
+     * if the read fails or times out.
+     */
     private <T> Optional<T> read(Bucket from, Task<T> reading) {
-        long seconds = ordinary ? RESTART_PATIENCE_SECONDS : PATIENCE_SECONDS;
+        long seconds = ordinaryRestart ? RESTART_TIMEOUT_SECONDS : TIMEOUT_SECONDS;
         try {
             return Optional.of(Task.later(work -> DaemonThreads.start("blockdb-backup-end", work), reading)
                     .orTimeout(seconds, TimeUnit.SECONDS)

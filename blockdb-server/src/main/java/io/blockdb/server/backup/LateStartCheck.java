@@ -22,36 +22,47 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Compares a running database with its continuous backup, and carries out the {@link BackupDecision} on all members. It
- * also makes up for a {@link FirstStartCheck} that could not compare.
+ * also covers the cases in which {@link FirstStartCheck} could not compare.
  *
- * <p>Only the leader compares, and it reads what the cluster has committed. So nobody stops if any member has brought
- * the blocks.
+ * <p>Only the leader compares, and it reads what the cluster has committed. So no member stops if any member has
+ * contributed the backup's blocks.
  *
- * <p>Threading: one thread compares; otherwise any thread.
+ * <p>{@link #compare} is confined to the upload thread. Any thread may call the other methods.
  */
 final class LateStartCheck {
     /**
-     * Tells a member to stop. The reason follows. A release before 0.5.0 fails to read this question, and the next one.
+     * The prefix of a request that makes a member exit, followed by the reason. Releases before 0.5.0 fail to parse
+     * this request, and {@link #AHEAD_TOPIC}.
      */
     private static final String STOP_TOPIC = "backup-stop?";
 
-    /** The answer repeats this, followed by what the member has found. */
+    /**
+     * A request for whether the backup is ahead of the database. The response repeats it, followed by the member's
+     * message about that, if any.
+     */
     private static final String AHEAD_TOPIC = "backup-ahead?";
 
-    /** The leader's {@link BackupConflict} follows. Releases up to 0.5.0 fail to read it. */
+    /**
+     * The prefix of a request that passes the leader's {@link BackupConflict} to a member. Releases up to 0.5.0 fail to
+     * parse it.
+     */
     private static final String CONFLICT_TOPIC = "backup-conflict?";
 
     /**
-     * A URL follows. A member that knows of a backup there repeats the question. Releases up to 0.5.0 fail to read it.
+     * The prefix of a request for whether a backup must exist at the URL that follows. A member that expects one there
+     * echoes the request. Releases up to 0.5.0 fail to parse it.
      */
     private static final String EXPECTED_TOPIC = "backup-expected?";
 
-    /** One failed request must not stop a cluster whose fork may be harmless. */
+    /**
+     * How many comparisons may fail to read the differing blocks before the incomplete result is used. One failed
+     * request must not stop a cluster whose fork may be harmless.
+     */
     private static final int ATTEMPTS = 3;
 
     private final Node node;
 
-    /** Null if this server has no backup. It still stops with its cluster. */
+    /** The backup's bucket, or null if this server has no backup. Such a server still exits with its cluster. */
     private final @Nullable Bucket bucket;
 
     private final BackupEncryption keys;
@@ -76,12 +87,13 @@ final class LateStartCheck {
         this.state = state;
         this.members = members;
         node.answerAbout(
-                AHEAD_TOPIC, question -> CompletableFuture.completedFuture((AHEAD_TOPIC + ahead()).getBytes(UTF_8)));
+                AHEAD_TOPIC, request -> CompletableFuture.completedFuture((AHEAD_TOPIC + ahead()).getBytes(UTF_8)));
         node.answerAbout(
-                EXPECTED_TOPIC, question -> Task.later(ForkJoinPool.commonPool(), () -> answerExpected(question)));
+                EXPECTED_TOPIC, request -> Task.later(ForkJoinPool.commonPool(), () -> answerExpected(request)));
         listen(CONFLICT_TOPIC, text -> adopt(BackupConflict.parse(text)));
         listen(STOP_TOPIC, reason -> {
-            // A member that has a new URL already must be able to start again.
+            // Record the conflict only if it concerns this member's URL. A member that already has a new URL must be
+            // able to start again.
             if (reason.contains(" " + state.url() + " ")) {
                 state.record(Kind.REFUSED, reason);
             }
@@ -89,25 +101,25 @@ final class LateStartCheck {
         });
     }
 
-    private byte[] answerExpected(byte[] question) throws IOException {
-        String url = new String(question, UTF_8).substring(EXPECTED_TOPIC.length());
-        return state.standing().expectsBackup() && state.address().matches(url) ? question : new byte[0];
+    private byte[] answerExpected(byte[] request) throws IOException {
+        String url = new String(request, UTF_8).substring(EXPECTED_TOPIC.length());
+        return state.standing().expectsBackup() && state.address().matches(url) ? request : new byte[0];
     }
 
     private void listen(String topic, Consumer<String> listener) {
         node.answerAbout(
                 topic,
-                question -> Task.later(ForkJoinPool.commonPool(), () -> {
-                    listener.accept(new String(question, UTF_8).substring(topic.length()));
+                request -> Task.later(ForkJoinPool.commonPool(), () -> {
+                    listener.accept(new String(request, UTF_8).substring(topic.length()));
                     return new byte[0];
                 }));
     }
 
     /**
-     * Returns if the writer may go on.
+     * Compares the database with the backup, and returns normally if uploads may proceed.
      *
-     * @return whether the database is known to have all blocks of the backup
-     * @throws BackupRefusedException if the backup must stop, whether or not the servers do
+     * @return whether the database is known to have all of the backup's blocks
+     * @throws BackupRefusedException if the backup must stop, whether or not the servers also exit
      * @throws IOException if the comparison must be repeated
      */
     boolean compare() throws IOException {
@@ -116,7 +128,7 @@ final class LateStartCheck {
         }
         BackupFinding found = find(Objects.requireNonNull(bucket));
         if (state.conflict().kind() == Kind.REFUSED_AS_FOUNDER) {
-            state.record(Kind.NONE, ""); // The cluster has formed from other ledgers.
+            state.record(Kind.NONE, ""); // The cluster has formed from another member's ledgers.
         }
         BackupDecision decision = BackupDecision.of(state.directory(), standing(found), state.conflict(), found);
         String reason = decision.reason();
@@ -143,18 +155,21 @@ final class LateStartCheck {
         return found == Plain.MATCHING;
     }
 
-    /** Whether the last comparison found nothing where the backup has been. */
+    /** Returns whether the last comparison found no backup where one must exist. */
     boolean isBackupMissing() {
         return backupMissing;
     }
 
-    /** A new member whose backup disk is not mounted has never seen the backup. */
+    /**
+     * Returns the data directory's history with the backup. If this directory has never seen the backup and finds none,
+     * the other members are asked whether one must exist, because a new member's backup disk may not be mounted.
+     */
     private Standing standing(BackupFinding found) throws IOException {
         Standing own = state.standing();
-        String question = EXPECTED_TOPIC + state.url();
+        String request = EXPECTED_TOPIC + state.url();
         return own == Standing.NEW
                         && found == Plain.ABSENT
-                        && members.askAll(question).containsValue(question)
+                        && members.askAll(request).containsValue(request)
                 ? Standing.EXPECTING
                 : own;
     }
@@ -182,9 +197,10 @@ final class LateStartCheck {
     }
 
     /**
-     * Gives the leader's conflict to the other members, which erase in the shards that they lead, and may lead next.
+     * Sends the leader's conflict to the other members, because they erase values in the shards that they lead, and may
+     * become leader.
      *
-     * @param uploads whether this server writes the backup. Only that shows that there is no conflict
+     * @param uploads whether this server is uploading. Only then is the absence of a conflict sent
      */
     void tellMembers(boolean uploads) {
         BackupConflict conflict = state.conflict();
@@ -206,25 +222,31 @@ final class LateStartCheck {
         }
     }
 
-    /** As {@link BackupTask#refusal}. */
+    /** Returns a future that completes with the reason if this server must exit because of the comparison. */
     CompletableFuture<IOException> refusal() {
         return refusal.copy();
     }
 
-    /** What this member knows of blocks that only the backup has; empty if nothing. */
+    /**
+     * Returns this member's recorded message about blocks that only the backup has, or an empty string if there is
+     * none.
+     */
     String ahead() {
         BackupConflict conflict = state.conflict();
         return conflict.kind() == Kind.DIVERGED || conflict.kind() == Kind.REFUSED ? conflict.reason() : "";
     }
 
-    /** As {@link BackupTask#whyAhead}. */
+    /**
+     * Returns the message about blocks that only the backup has, querying the leader if this member has none. Returns
+     * null if neither has one.
+     */
     @Nullable
     String whyAhead() {
         String leader = node.leaderId();
         String found = ahead();
         if (found.isEmpty() && !leader.isEmpty() && !leader.equals(node.nodeId())) {
-            String answer = members.ask(leader, AHEAD_TOPIC).join();
-            found = answer.startsWith(AHEAD_TOPIC) ? answer.substring(AHEAD_TOPIC.length()) : "";
+            String response = members.ask(leader, AHEAD_TOPIC).join();
+            found = response.startsWith(AHEAD_TOPIC) ? response.substring(AHEAD_TOPIC.length()) : "";
         }
         return found.isEmpty() ? null : found;
     }

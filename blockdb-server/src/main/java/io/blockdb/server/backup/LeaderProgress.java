@@ -14,33 +14,36 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The progress of the member that writes the continuous backup. That is the leader of shard 0, so the leader of another
- * shard asks it in the background.
+ * Reports how many blocks the continuous backup has, on any member. The leader of shard 0 writes the backup, so other
+ * members query it in the background, and return its last response.
  *
- * <p>Threading: any thread.
+ * <p>Thread-safe.
  */
 final class LeaderProgress implements BackupProgress {
-    /** The shard and the urgency follow. An older release fails to read it, which counts as a failing backup. */
+    /**
+     * The prefix of a progress query, followed by the shard and an urgency flag. An older release fails to parse it,
+     * which is treated like a failing backup.
+     */
     private static final String TOPIC = "backup-blocks?";
 
-    private static final long ANSWER_SECONDS = 2;
+    private static final long TIMEOUT_SECONDS = 2;
 
     private final Node node;
     private final BackupProgress own;
 
-    /** By shard: the last answer. */
-    private final Map<Integer, Long> answers = new ConcurrentHashMap<>();
+    /** By shard: the block count in the leader's last response. */
+    private final Map<Integer, Long> lastResponses = new ConcurrentHashMap<>();
 
-    private final Set<Integer> asking = ConcurrentHashMap.newKeySet();
+    private final Set<Integer> pendingQueries = ConcurrentHashMap.newKeySet();
 
     LeaderProgress(Node node, BackupProgress own) {
         this.node = node;
         this.own = own;
-        node.answerAbout(TOPIC, question -> Task.now(() -> answer(question)));
+        node.answerAbout(TOPIC, request -> Task.now(() -> respond(request)));
     }
 
-    private byte[] answer(byte[] question) {
-        ByteBuffer in = ByteBuffer.wrap(question).position(TOPIC.length());
+    private byte[] respond(byte[] request) {
+        ByteBuffer in = ByteBuffer.wrap(request).position(TOPIC.length());
         return ByteBuffer.allocate(Long.BYTES)
                 .putLong(own.blocks(in.getInt(), in.get() != 0))
                 .array();
@@ -52,35 +55,35 @@ final class LeaderProgress implements BackupProgress {
         if (leader.equals(node.nodeId())) {
             return own.blocks(shard, urgent);
         }
-        if (!leader.isEmpty() && asking.add(shard)) {
-            CompletableFuture<?> unused = ask(leader, shard, urgent)
-                    .thenAccept(blocks -> answers.put(shard, blocks))
-                    .whenComplete((done, failure) -> asking.remove(shard));
+        if (!leader.isEmpty() && pendingQueries.add(shard)) {
+            CompletableFuture<?> unused = query(leader, shard, urgent)
+                    .thenAccept(blocks -> lastResponses.put(shard, blocks))
+                    .whenComplete((done, failure) -> pendingQueries.remove(shard));
         }
-        return answers.getOrDefault(shard, 0L);
+        return lastResponses.getOrDefault(shard, 0L);
     }
 
-    private CompletableFuture<Long> ask(String leader, int shard, boolean urgent) {
-        ByteBuffer question = ByteBuffer.allocate(TOPIC.length() + Integer.BYTES + 1)
+    private CompletableFuture<Long> query(String leader, int shard, boolean urgent) {
+        ByteBuffer request = ByteBuffer.allocate(TOPIC.length() + Integer.BYTES + 1)
                 .put(TOPIC.getBytes(UTF_8))
                 .putInt(shard)
                 .put((byte) (urgent ? 1 : 0));
-        return node.ask(leader, question.array())
-                .thenApply(answer -> ByteBuffer.wrap(answer).getLong())
-                .orTimeout(ANSWER_SECONDS, TimeUnit.SECONDS);
+        return node.ask(leader, request.array())
+                .thenApply(response -> ByteBuffer.wrap(response).getLong())
+                .orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
-    /** The leader; empty if that is this member, or unknown. */
+    /** Returns the leader's id, or an empty string if the leader is this member or unknown. */
     String otherLeader() {
         String leader = node.leaderId();
         return leader.equals(node.nodeId()) ? "" : leader;
     }
 
     /**
-     * Whether another member leads, and has uploaded some blocks. Otherwise that member is asked to upload now. Waits
-     * for its answers.
+     * Returns whether another member is the leader, and has uploaded the given blocks. Also requests an immediate
+     * upload from it, and waits for its responses.
      *
-     * @param blocks by shard
+     * @param blocks the required block count of each shard
      */
     boolean confirms(List<Long> blocks) {
         String leader = otherLeader();
@@ -89,8 +92,8 @@ final class LeaderProgress implements BackupProgress {
         }
         for (int shard = 0; shard < blocks.size(); shard++) {
             long uploaded =
-                    ask(leader, shard, true).exceptionally(failure -> -1L).join();
-            // The greatest number means that the leader's backup has stopped.
+                    query(leader, shard, true).exceptionally(failure -> -1L).join();
+            // Long.MAX_VALUE means that the leader's backup has stopped.
             if (uploaded < blocks.get(shard) || uploaded == Long.MAX_VALUE) {
                 return false;
             }

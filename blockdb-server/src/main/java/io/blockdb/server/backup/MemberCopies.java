@@ -33,37 +33,42 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Learns the backup copies of all members, so that an erasure can name them. A member tells the others of each new
- * copy. It also asks them regularly and after each erasure, so a copy stays known when its member is away or replaced.
+ * Tracks the snapshot backups of all members by gossip, so that an erasure can report them. A member announces each new
+ * backup to the others. It also queries them periodically and after each erasure, so a backup stays known while its
+ * member is down, or after it is replaced.
  *
- * <p>Threading: any thread.
+ * <p>Thread-safe.
  */
 public final class MemberCopies {
     private static final Logger LOG = LoggerFactory.getLogger(MemberCopies.class);
 
     /**
-     * A question has this, the digest of the asker's list, a line break, and any news. The answer has this, and the
-     * member's list unless that has the same digest. An older release fails to read the question.
+     * The prefix of requests and responses. A request continues with the digest of the sender's list, a line break, and
+     * any backups to announce. A response continues with the responder's list, unless that has the same digest. An
+     * older release fails to parse the request.
      */
     private static final String TOPIC = "backup-copies?";
 
     private static final Duration PERIOD = Duration.ofSeconds(30);
-    private static final long ANSWER_SECONDS = 3;
+    private static final long TIMEOUT_SECONDS = 3;
 
     private final Node node;
     private final boolean clustered;
 
-    /** False for a single server without a continuous backup. Nobody would get its list. */
+    /** Whether the list is exchanged at all. False for a standalone server without a continuous backup. */
     private final boolean shared;
 
     private final Duty duty;
 
-    /** May have more than the data directory, because an erasure must also work on a full disk. */
+    /**
+     * All snapshot backups known to this process. It may have more than the stored list, because an erasure must also
+     * work on a full disk.
+     */
     private final AtomicReference<CopyList> known = new AtomicReference<>(CopyList.EMPTY);
 
     private volatile CopyList stored = CopyList.EMPTY;
 
-    /** The copies that may have an erased value. */
+    /** The snapshot backups that may contain an erased value, as one list and grouped by member. */
     public record Named(List<Path> backups, List<MemberBackups> members) {}
 
     MemberCopies(Node node, boolean clustered, BackupEnvironment environment, NodeDuties duties) {
@@ -73,7 +78,7 @@ public final class MemberCopies {
         this.duty = new Duty(
                         "backup_copies", "listing the backup copies of all members", this::step, environment.clock())
                 .every(PERIOD);
-        node.answerAbout(TOPIC, question -> Task.later(ForkJoinPool.commonPool(), () -> answer(question)));
+        node.answerAbout(TOPIC, request -> Task.later(ForkJoinPool.commonPool(), () -> respond(request)));
         if (shared) {
             environment.start("backup_copies", duties.ofServer().add(duty));
             var unused = node.opened().thenRun(duty::wake);
@@ -95,7 +100,7 @@ public final class MemberCopies {
         return Objects.requireNonNull(known.get());
     }
 
-    /** Adds a list. The duty stores it. */
+    /** Merges a list into the known snapshot backups. The background task stores the result. */
     void learn(CopyList news) {
         if (!news.equals(known())) {
             known.accumulateAndGet(news, CopyList::merge);
@@ -108,7 +113,10 @@ public final class MemberCopies {
         known.accumulateAndGet(stored, CopyList::merge);
     }
 
-    /** Brings the data directory up to date if it can, and returns what that knows. The duty reports a failure. */
+    /**
+     * Tries to update the list in the data directory, and returns the list that was last stored there. A failure is
+     * left to the background task to report.
+     */
     public CopyList refresh() {
         try {
             if (shared) {
@@ -120,23 +128,24 @@ public final class MemberCopies {
         return stored;
     }
 
-    /** Tells the members that answer of this server's copies. */
+    /** Sends this server's list of snapshot backups to all reachable members. */
     public void announce() {
         Set<String> unused = askMembers(refresh());
     }
 
     /**
-     * Asks the members after an erasure. A copy that the data directory did not know counts as having the value.
+     * Queries the other members after an erasure, and returns all snapshot backups that may contain the value. A backup
+     * that the data directory did not list beforehand is assumed to contain it.
      *
      * @param before the result of {@link #refresh} before the erasure
-     * @param found the copies that the erasure has found in the data directory
+     * @param found the backups that the erasure has found in the data directory's lists
      */
     public Named complete(CopyList before, List<Path> found) {
-        Set<String> silent = askMembers(CopyList.EMPTY);
+        Set<String> unresponsive = askMembers(CopyList.EMPTY);
         Set<Copy> compared = Set.copyOf(before.copies());
         Set<Path> backups = new LinkedHashSet<>(found);
         Map<String, List<Path>> byMember = new TreeMap<>();
-        silent.forEach(member -> byMember.put(member, new ArrayList<>()));
+        unresponsive.forEach(member -> byMember.put(member, new ArrayList<>()));
         for (Copy copy : known().copies()) {
             Path directory = copy.path();
             if (copy.exists() && (backups.contains(directory) || !compared.contains(copy))) {
@@ -149,43 +158,47 @@ public final class MemberCopies {
             byMember.clear();
         }
         List<MemberBackups> members = new ArrayList<>();
-        byMember.forEach((id, directories) -> members.add(new MemberBackups(id, directories, silent.contains(id))));
+        byMember.forEach(
+                (id, directories) -> members.add(new MemberBackups(id, directories, unresponsive.contains(id))));
         return new Named(List.copyOf(backups), members);
     }
 
-    /** Returns the members that have not told their lists. */
+    /**
+     * Sends {@code news} to the other members, and merges their lists. Returns the ids of the members that gave no
+     * valid response.
+     */
     private Set<String> askMembers(CopyList news) {
         if (!clustered) {
             return Set.of();
         }
-        byte[] question = (TOPIC + digest(known()) + "\n" + news.text()).getBytes(UTF_8);
-        Set<String> silent = new TreeSet<>();
-        Map<String, CompletableFuture<String>> answers = new HashMap<>();
+        byte[] request = (TOPIC + digest(known()) + "\n" + news.text()).getBytes(UTF_8);
+        Set<String> unresponsive = new TreeSet<>();
+        Map<String, CompletableFuture<String>> responses = new HashMap<>();
         for (ClusterStatus.Member member : node.cluster().members()) {
             if (member.state().equals("Unreachable")) {
-                silent.add(member.id());
+                unresponsive.add(member.id());
             } else if (!member.id().equals(node.nodeId())) {
-                answers.put(
+                responses.put(
                         member.id(),
-                        node.ask(member.id(), question)
-                                .handle((answer, failure) -> answer == null ? "" : new String(answer, UTF_8))
-                                .completeOnTimeout("", ANSWER_SECONDS, TimeUnit.SECONDS));
+                        node.ask(member.id(), request)
+                                .handle((response, failure) -> response == null ? "" : new String(response, UTF_8))
+                                .completeOnTimeout("", TIMEOUT_SECONDS, TimeUnit.SECONDS));
             }
         }
-        answers.forEach((member, answer) -> {
-            if (!take(member, answer.join())) {
-                silent.add(member);
+        responses.forEach((member, response) -> {
+            if (!mergeResponse(member, response.join())) {
+                unresponsive.add(member);
             }
         });
-        return silent;
+        return unresponsive;
     }
 
-    private boolean take(String member, String answer) {
-        if (!answer.startsWith(TOPIC)) {
+    private boolean mergeResponse(String member, String response) {
+        if (!response.startsWith(TOPIC)) {
             return false;
         }
         try {
-            known.accumulateAndGet(CopyList.parse(member, answer.substring(TOPIC.length())), CopyList::merge);
+            known.accumulateAndGet(CopyList.parse(member, response.substring(TOPIC.length())), CopyList::merge);
             return true;
         } catch (IOException e) {
             LOG.warn("the list of backup copies from {} is not understood: {}", member, e.getMessage());
@@ -193,13 +206,13 @@ public final class MemberCopies {
         }
     }
 
-    private byte[] answer(byte[] bytes) throws IOException {
-        String question = new String(bytes, UTF_8);
-        int lineEnd = question.indexOf('\n');
-        known.accumulateAndGet(CopyList.parse(TOPIC, question.substring(lineEnd + 1)), CopyList::merge);
+    private byte[] respond(byte[] bytes) throws IOException {
+        String request = new String(bytes, UTF_8);
+        int lineEnd = request.indexOf('\n');
+        known.accumulateAndGet(CopyList.parse(TOPIC, request.substring(lineEnd + 1)), CopyList::merge);
         store();
         CopyList all = known();
-        return (TOPIC + (question.startsWith(TOPIC + digest(all)) ? "" : all.text())).getBytes(UTF_8);
+        return (TOPIC + (request.startsWith(TOPIC + digest(all)) ? "" : all.text())).getBytes(UTF_8);
     }
 
     private static UUID digest(CopyList list) {

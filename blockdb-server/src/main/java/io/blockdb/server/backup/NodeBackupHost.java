@@ -23,23 +23,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What the continuous backup must know of this server.
+ * The server's {@link BackupHost}: supplies its identity for the lease, and records in the data directory which
+ * continuous backup it has seen.
  *
- * <p>An empty bucket does not say whether it shall be encrypted. So each data directory remembers that its database has
- * had a backup key. Members tell each other of that when they start, and before a backup begins.
+ * <p>An empty bucket cannot record that the backup must be encrypted. Each data directory therefore records that its
+ * database has had a backup key. Members exchange that fact when they start, and before a backup begins.
  *
- * <p>Threading: any thread.
+ * <p>Thread-safe.
  */
 final class NodeBackupHost implements BackupHost {
     private static final Logger LOG = LoggerFactory.getLogger(NodeBackupHost.class);
 
     /**
-     * In the question and in the answer, the id of the sender's key follows, or {@link #FORMER_KEY}, or nothing. A
-     * member of 0.4.0 answers only with a key that it has now.
+     * The prefix of both request and response in the exchange about encryption. The id of the sender's key follows, or
+     * {@link #FORMER_KEY}, or nothing. A member of release 0.4.0 reports only a key that it currently has.
      */
     private static final String KEY_TOPIC = "backup-key?";
 
-    /** The sender has no key, but knows that the database has had one. */
+    /** Sent instead of a key id if the sender has no backup key, but has recorded that the database has had one. */
     private static final String FORMER_KEY = "former";
 
     private final Node node;
@@ -53,7 +54,10 @@ final class NodeBackupHost implements BackupHost {
 
     private boolean keylessUrlKept;
 
-    /** Whether another member has answered about its key since the start. */
+    /**
+     * Whether the exchange about backup keys has succeeded since the start: another member has responded, or there is
+     * none.
+     */
     private volatile boolean keysCompared;
 
     NodeBackupHost(Node node, boolean clustered, BackupState state, BackupMembers members, String keyId) {
@@ -72,7 +76,10 @@ final class NodeBackupHost implements BackupHost {
                 }));
     }
 
-    /** A restored cluster has another generation, and a restored directory another id. */
+    /**
+     * Returns the name under which the lease is held. It differs for a restored copy, because a restored cluster has
+     * another generation, and a restored directory another id.
+     */
     @Override
     public String name() throws IOException {
         if (!clustered) {
@@ -104,7 +111,10 @@ final class NodeBackupHost implements BackupHost {
         state.statusFile().saveLeaseObservation(observation);
     }
 
-    /** A stopping member that is cut off may be watching the leader of its own cluster, so only a leader judges. */
+    /**
+     * Records the conflict, but only on the leader. A partitioned member that is stopping may have observed the
+     * renewals of its own cluster's leader.
+     */
     @Override
     public void cloneDetected() {
         if (!node.leaderId().equals(node.nodeId())) {
@@ -142,7 +152,10 @@ final class NodeBackupHost implements BackupHost {
         }
     }
 
-    /** Remembers this server's key, and compares with the other members. Does nothing once that has succeeded. */
+    /**
+     * Records whether this server has a backup key, and exchanges that with the other members. Does nothing once that
+     * has succeeded.
+     */
     void compareKeysOnce() throws IOException {
         if (!keysCompared) {
             rememberUrlWithoutKey();
@@ -151,8 +164,8 @@ final class NodeBackupHost implements BackupHost {
     }
 
     /**
-     * The operator may now delete the file in order to stop encrypting. Erasures must still name the backup that it
-     * knew.
+     * Adds the last seen backup to the former backups if the database has been encrypting, but now has no key. The
+     * operator may then delete {@code BACKUP_WRITER} to stop encrypting, and erasures must still report that backup.
      */
     private synchronized void rememberUrlWithoutKey() throws IOException {
         Content content = file.read();
@@ -162,22 +175,23 @@ final class NodeBackupHost implements BackupHost {
         }
     }
 
-    /** Returns the answer of each other member. */
+    /** Exchanges the state of backup encryption with the other members, and returns their responses by member id. */
     private Map<String, String> compareKeys() throws IOException {
         String own = keyMessage();
         learnKey(own);
-        Map<String, String> answers = members.askAll(own);
-        for (String answer : answers.values()) {
-            learnKey(answer);
+        Map<String, String> responses = members.askAll(own);
+        for (String response : responses.values()) {
+            learnKey(response);
         }
-        // A server that joins later compares by itself.
-        keysCompared = answers.isEmpty() || answers.values().stream().anyMatch(answer -> !answer.isEmpty());
-        return answers;
+        // One response is enough, because a member that starts later runs the exchange itself.
+        keysCompared = responses.isEmpty() || responses.values().stream().anyMatch(response -> !response.isEmpty());
+        return responses;
     }
 
     /**
-     * Refuses to go back to a plain backup that exists. The one that this server has last seen may go on, because it
-     * needs its erasures until all members have moved to an encrypted one.
+     * Throws if a database that has had a backup key, and has none now, would switch to another backup. The backup that
+     * this server has last seen may continue, because it needs its erasures until all members have moved to an
+     * encrypted one.
      */
     void requireKeyAtOtherUrl() throws IOException {
         if (isNewToBackup()) {
@@ -198,16 +212,16 @@ final class NodeBackupHost implements BackupHost {
 
     @Override
     public void beforeNewBackup() throws IOException {
-        Map<String, String> answers = compareKeys();
+        Map<String, String> responses = compareKeys();
         requireKeyIfEncrypting();
         if (state.standing().expectsBackup()) {
-            throw new IOException(BackupDecision.missingBackup(file.root(), url)); // It has gone since the comparison.
+            throw new IOException(BackupDecision.missingBackup(file.root(), url)); // Gone since the comparison.
         }
         remembered = false;
         state.lag().recordEmptyBackup(firstBlockMicros());
-        for (Map.Entry<String, String> answer : answers.entrySet()) {
-            String member = answer.getKey();
-            if (!keyId.isEmpty() && answer.getValue().isEmpty() && members.knowsPacks(member)) {
+        for (Map.Entry<String, String> response : responses.entrySet()) {
+            String member = response.getKey();
+            if (!keyId.isEmpty() && response.getValue().isEmpty() && members.knowsPacks(member)) {
                 throw new IOException(
                         "member '" + member + "' runs a release that cannot encrypt the backup. Upgrade it");
             }
@@ -229,7 +243,10 @@ final class NodeBackupHost implements BackupHost {
         return remembered;
     }
 
-    /** Records that the URL has a backup. */
+    /**
+     * Records in the data directory that the configured URL has a backup, and adds any previous location to the former
+     * backups.
+     */
     void rememberBackup() throws IOException {
         if (remembered) {
             return;
@@ -242,12 +259,17 @@ final class NodeBackupHost implements BackupHost {
                 LOG.warn("{}", FormerBackups.warning(former, location));
             }
         }
-        state.lag().save(); // From now on the next start trusts the saved time, which may be about another backup.
+        // Save the lag first. Once the backup is recorded as seen, the next start trusts the saved time, which until
+        // now may refer to another backup.
+        state.lag().save();
         update(content -> content.seenAt(url, location, keyId));
         remembered = true;
     }
 
-    /** The locations of the other backups of this database that may have a block with this time. */
+    /**
+     * Returns the locations of this database's other continuous backups that may contain a block with the given
+     * timestamp.
+     */
     List<String> formerLocations(long micros) throws IOException {
         return formerBackups().having(micros).stream()
                 .filter(former -> !state.address().matches(former))
@@ -267,7 +289,10 @@ final class NodeBackupHost implements BackupHost {
         return update(UnaryOperator.identity()).id();
     }
 
-    /** Changes the file, which gets an id if it has none. */
+    /**
+     * Applies a change to the file {@code BACKUP_WRITER}, and returns the new content. Generates the server's id if the
+     * file has none.
+     */
     private synchronized Content update(UnaryOperator<Content> change) throws IOException {
         Content before = file.read();
         Content after = change.apply(
@@ -279,7 +304,7 @@ final class NodeBackupHost implements BackupHost {
     }
 
     private synchronized void addFormer(String former) throws IOException {
-        // The newest block may be ahead of the clock.
+        // The newest block's timestamp may be ahead of the clock.
         BlockDb database = node.database();
         long newest = database.block(database.snapshot().height()).timestamp();
         formerBackups().add(former, Math.max(newest, node.clock().millis() * 1_000));

@@ -13,14 +13,14 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The {@link OwnReplicas} of a real node. */
+/** Implements {@link OwnReplicas} for a real node, as opposed to a simulated one. */
 record NodeReplicas(Node node) implements OwnReplicas {
     private int shardCount() {
         NodeShards shards = node.shards();
         return shards == null ? 1 : shards.count();
     }
 
-    /** Null if this member holds no replica of the shard. Every member holds shard 0. */
+    /** Returns this member's replica of a shard, or null if it has none. Every member has a replica of shard 0. */
     private @Nullable BlockDb held(int shard) throws UnavailableException {
         if (shard == 0) {
             return node.database();

@@ -6,27 +6,29 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * What this server's own replicas have applied. Unlike a {@link BackupFeed} it needs no quorum, and so serves the last
- * member of a cluster that is being stopped. Applied blocks are committed, so they are safe to upload. But other
- * members may have more, so these replicas never show that a backup is ahead of the database.
+ * The blocks that this server's own replicas have applied, as a source for the continuous backup. Unlike a
+ * {@link BackupFeed} it needs no quorum, so the last member of a stopping cluster can use it. Applied blocks are
+ * committed, and so safe to upload. But other members may have more, so these replicas never prove that a backup is
+ * ahead of the database.
  *
- * <p>Threading: any thread.
+ * <p>Thread-safe.
  */
 interface OwnReplicas {
-    /** By shard: a number of blocks that includes every write that this server has acknowledged. */
+    /** Returns, by shard, a block count that includes every write that this server has acknowledged. */
     List<Long> acknowledgedBlocks() throws IOException;
 
-    /** The shards of which this server has a replica. */
+    /** Returns the ledgers of the shards of which this server has a replica. */
     List<ComparedLedger> ledgers() throws IOException;
 
-    /** The calls of the result fail unless this server has a replica of the shard. */
+    /** Returns this server's replica of a shard as a backup source. Its methods fail if there is no such replica. */
     BackupShard shard(int shard);
 
     /**
-     * The heights of the largest closed cut of the applied blocks.
+     * Returns each shard's last height in the latest consistent cross-shard snapshot of the applied blocks.
      *
-     * @param uploaded by shard: the blocks of the backup's newest restore point, which all replicas must have applied
-     * @throws IOException if this server lacks a shard, or some of these blocks
+     * @param uploaded by shard: the block count of the backup's newest restore point, which this server's replicas must
+     *     have applied
+     * @throws IOException if this server lacks a shard, or some of those blocks
      */
     List<Long> closedCut(List<Long> uploaded) throws IOException;
 }

@@ -113,9 +113,9 @@ final class BucketEraser {
                 return true;
             }
         }
+        // Keep the batch open until the repair is done, because until then a value may be in more than one step.
         if (writer.damage() != null) {
-            return false; // The batch stays open until the repair is done, because until then a value may be in more
-            // than one step.
+            return false;
         }
         writer.finish(next, archived.isEmpty());
         batch = null;

@@ -132,8 +132,7 @@ public final class BucketMaintainer extends BucketMaintenance {
             scrubber.probeOldestStep(newest);
             if (!lateWriteWindow.hasEnded() && selfTestFailure == null) {
                 cleaner.deleteLateValues(newest);
-                valueCleanupDue =
-                        true; // The cleaner's next pass finds the late values of steps that have been packed meanwhile.
+                valueCleanupDue = true; // Also clean up the steps that have been packed meanwhile.
             }
         }
         packs.catalog(); // After a failed write, this lists the pack files again, which may reveal corruption.

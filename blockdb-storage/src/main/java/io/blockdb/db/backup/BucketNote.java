@@ -36,8 +36,7 @@ record BucketNote(
             String newest = first.get(0);
             String text = BucketObjects.ifIntact(() -> objects.load(newest, LENGTH_MAX, BucketNote::decode));
             if (text == null) {
-                first = objects.storedNames(
-                        prefix, "", 1); // List again, because a writer may just have replaced and deleted the object.
+                first = objects.storedNames(prefix, "", 1); // A writer may have replaced the note.
             }
             if (first.contains(newest)) {
                 return new BucketNote(

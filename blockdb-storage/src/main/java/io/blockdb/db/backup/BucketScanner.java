@@ -220,9 +220,9 @@ final class BucketScanner implements AutoCloseable {
             try {
                 all.add(objects.values(step, shard, limit - valueBytes));
             } catch (CorruptionException e) {
+                // The values may merely exceed the prefetch limit. The prefetcher then retries with the full limit.
                 if (limit < LENGTH_MAX) {
-                    throw e; // The values may merely exceed the prefetch limit. The prefetcher then retries with the
-                    // full limit.
+                    throw e;
                 }
                 all.add(new Values(0));
                 valuesError = e;

@@ -100,6 +100,7 @@ public final class BucketWriter {
 
     private List<BucketErasures> erasures = List.of();
     private @Nullable ErasureBatch batch;
+    /** The number of erasures in a finished batch that archived pack files have kept from completing. */
     private long postponedErasures;
 
     /**
@@ -109,7 +110,9 @@ public final class BucketWriter {
     private long erasedSteps;
 
     private List<Long> erasedEntries = List.of();
+    /** By shard: the sequence below which all erasure entries are known to be carried out in the backup. */
     private volatile List<Long> erasedBelow = List.of();
+
     private volatile long erasuresLeft;
 
     /**
@@ -121,9 +124,7 @@ public final class BucketWriter {
      */
     record ErasureBatch(Point point, List<SequenceSet> shards, long size) {}
 
-    /**
-     * A request for repair: pack files must replace the first {@code nextStepNumber} steps and their restore points.
-     */
+    /** A request for repair: pack files must replace the first {@code steps} steps and their restore points. */
     record StepDamage(long steps, String reason) {}
 
     /**

@@ -12,65 +12,79 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where the ledgers end at the newest restore point of a continuous backup.
+ * Where each ledger ends at the newest restore point of a continuous backup.
  *
- * @param shards empty if there is no restore point
- * @param copies the backup copies that the backup lists
- * @param breaks those that its writers have known
+ * @param shards the end of each shard; empty if there is no restore point
+ * @param copies the snapshot backups that the continuous backup lists
+ * @param breaks the recording gaps that the continuous backup lists
  */
 public record BackupEnd(String url, List<Shard> shards, CopyList copies, BreakList breaks) {
     /**
-     * A restored server that never writes to a backup cannot name it at an erasure. So the operator must hear this
-     * beforehand.
+     * The warning appended to any advice to change {@code backup.url}. It must come beforehand, because a restored
+     * server that never writes to the old backup cannot report that backup at a later erasure.
      */
     public static final String WHEN_LEFT_BEHIND =
             "After a change of backup.url, the old backup gets no more erasures from this database. "
                     + FormerBackups.IF_UNUSED + "delete it once the new one works";
 
-    /** What the recorded losses of a database and of its backup say about blocks that only the backup has. */
+    /** How the data losses recorded by a database and by its backup explain blocks that only the backup has. */
     public enum RecordedLoss {
-        /** Nothing explains them. */
+        /** No recorded loss explains the backup's extra blocks. */
         NONE,
-        /** The database was restored after the backup's newest block, and so from something older. */
+        /** The database was restored after the backup's newest block was written, and so from an older source. */
         RESTORED_LATER,
-        /** The database has a loss that the backup does not know, as after {@code cluster recover}. */
+        /** The database has recorded a loss that the backup does not list, as after {@code cluster recover}. */
         RECOVERED,
-        /** A restored copy has branched off from the database, and has taken the backup over. */
+        /** A restored copy has forked from the database, and has taken the backup over. */
         TAKEN_OVER
     }
 
     /**
-     * @param ledger null if the backup has no checkpoint that names it
-     * @param time of the last block
+     * The end of one ledger in the backup.
+     *
+     * @param ledger the ledger's id, or null if the restore point has no checkpoint that states it
+     * @param blocks the block count
+     * @param time the timestamp of the last block, in microseconds since the epoch
      */
     public record Shard(@Nullable LedgerId ledger, long blocks, Hash lastHash, long time) {}
 
-    /** Reads a ledger, as {@code BackupSource.frames} does. */
+    /**
+     * Reads the encoded blocks of a ledger from the height {@code from} (inclusive) to {@code end} (exclusive). A call
+     * returns at least one block, and at most a few megabytes.
+     */
     @FunctionalInterface
     public interface Frames {
         List<byte[]> read(long from, long end) throws IOException;
     }
 
-    /** The time of the newest block, in microseconds since the Unix epoch. */
+    /**
+     * Returns the timestamp of the backup's newest block, in microseconds since the epoch, or 0 if there is no restore
+     * point.
+     */
     public long time() {
         return shards.stream().mapToLong(Shard::time).max().orElse(0);
     }
 
-    /** Whether this may be the backup of a ledger. */
+    /** Returns whether this may be a backup of the given ledger: one of its shards has that id, or an unknown one. */
     public boolean isOf(@Nullable LedgerId ledger) {
         return shards.stream().anyMatch(shard -> shard.ledger == null || Objects.equals(shard.ledger, ledger));
     }
 
     /**
-     * Whether the backup has more blocks than the one ledger in a data directory had at its last close. That needs no
-     * open.
+     * Returns whether the backup has more blocks than a data directory's single ledger had at its last clean close.
+     * Does not open the database.
      */
     public boolean isAfterLastClose(FileSystem files, Path directory) throws IOException {
         return shards.stream().mapToLong(Shard::blocks).sum()
                 > LedgerCopy.recorded(files, directory.resolve("ledger")).blocks();
     }
 
-    /** @param own the breaks of the database */
+    /**
+     * Compares the data losses recorded by the database with those in the backup, to explain why the backup has extra
+     * blocks.
+     *
+     * @param own the database's recording gaps
+     */
     public RecordedLoss recordedLoss(BreakList own, List<ComparedLedger> ledgers) {
         if (own.hasRestoreAfter(time())) {
             return RecordedLoss.RESTORED_LATER;
@@ -89,7 +103,10 @@ public record BackupEnd(String url, List<Shard> shards, CopyList copies, BreakLi
         return takenOver && !older ? RecordedLoss.TAKEN_OVER : RecordedLoss.NONE;
     }
 
-    /** Says which block of this backup one of its ledgers lacks; null if it has them all. */
+    /**
+     * Describes how a ledger differs from the end of this backup, or returns null if the ledger has all of the backup's
+     * blocks.
+     */
     public @Nullable String mismatch(ComparedLedger ledger) throws IOException {
         Shard end = shards.get(ledger.shard());
         if (ledger.has(end.blocks(), end.lastHash())) {

@@ -3,52 +3,67 @@ package io.blockdb.db.copies;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** What a continuous backup asks of the program that writes it. */
+/**
+ * The callbacks through which the writer of a continuous backup consults the program that runs it, mainly about the
+ * lease.
+ */
 @FunctionalInterface
 public interface BackupHost {
     /**
-     * Tells this database from its restored copies. All members of a cluster have the same name, and so has a clone.
+     * Returns the name under which the lease is held, which distinguishes this database from its restored copies. All
+     * members of a cluster have the same name, and so does a clone.
      */
     String name() throws IOException;
 
     /**
-     * Tells this process from every other one. If it is empty, the lease has the note and the timing of release 0.5.0.
+     * Returns the token that distinguishes this process from every other in the lease. If it is empty, the lease has
+     * the format and timing of release 0.5.0.
      */
     default String token() {
         return "";
     }
 
     /**
-     * Whether a lease with this name and a token, which may be empty, belongs to this cluster and can be continued at
-     * once.
+     * Returns whether a lease held under this host's name with the given token, which may be empty, belongs to this
+     * cluster. If so, this writer continues it without waiting.
      */
     default boolean inherits(String token) {
         return token.isEmpty();
     }
 
-    /** The observation that an earlier process has saved, with the time since then added; or null. */
+    /**
+     * Returns the lease observation that an earlier process has saved, aged by the time since then, or null if there is
+     * none.
+     */
     default @Nullable LeaseObservation savedLeaseObservation() {
         return null;
     }
 
     /**
-     * Keeps an observation for the next process, or deletes it if it is null. A failure only prolongs that one's wait.
+     * Saves a lease observation for the next process, or deletes the saved one if the argument is null. A failure to
+     * save only prolongs the next process's wait for the lease.
      */
     default void saveLeaseObservation(@Nullable LeaseObservation observation) {}
 
-    /** Is called when another process has repeatedly renewed the lease under this name, and so must be running. */
+    /**
+     * Reports that another process has repeatedly renewed the lease under this host's name, which proves that a clone
+     * is running.
+     */
     default void cloneDetected() {}
 
-    /** Why not even a free or expired lease may be taken, or null. */
+    /** Returns why this writer must not take the lease even if it is free or expired, or null if it may. */
     default @Nullable String takeoverForbidden() {
         return null;
     }
 
-    /** Why packs must wait, or null. A member of a release without packs could not erase values in them. */
+    /**
+     * Returns why no pack files may be written yet, or null if they may. A member whose release does not support pack
+     * files could not erase values in them.
+     */
     default @Nullable String packsBlocked() {
         return null;
     }
 
-    /** Is called before an empty bucket is claimed. Throws if no new backup may begin there. */
+    /** Runs before a new backup is begun in an empty bucket, and throws to forbid that. */
     default void beforeNewBackup() throws IOException {}
 }

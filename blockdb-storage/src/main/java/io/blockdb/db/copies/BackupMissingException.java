@@ -3,8 +3,8 @@ package io.blockdb.db.copies;
 import io.blockdb.db.BackupRefusedException;
 
 /**
- * A continuous backup has vanished under its writer, because its disk was unmounted or its objects were deleted. Unlike
- * other refusals, this one ends by itself when the disk is mounted again.
+ * Thrown if a continuous backup has disappeared while it was being written, because its disk was unmounted or its
+ * objects were deleted. Unlike its superclass, it is worth retrying: the backup resumes when the disk is mounted again.
  */
 public final class BackupMissingException extends BackupRefusedException {
     private static final long serialVersionUID = 1L;

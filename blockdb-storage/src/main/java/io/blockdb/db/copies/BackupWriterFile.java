@@ -12,11 +12,13 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * The file in which a server remembers its continuous backup. It has one line for each part of its {@link Content}.
+ * The file {@code BACKUP_WRITER}, in which a server records its identity and which continuous backup it uses. It has
+ * one line for each component of {@link Content}.
  *
- * <p>A backup copy and a restored directory get only {@link Content#ofCopy}, so they never pass for the server itself.
+ * <p>A snapshot backup and a restored directory get only {@link Content#ofCopy}, so they are never mistaken for the
+ * original server.
  *
- * <p>Threading: any thread reads, and one at a time writes.
+ * <p>Any thread may read, but only one at a time may write.
  */
 public record BackupWriterFile(FileSystem fileSystem, Path root) {
     private static final int LINES = 7;
@@ -24,34 +26,43 @@ public record BackupWriterFile(FileSystem fileSystem, Path root) {
     private static final String ENCRYPTED = "encrypted";
 
     /**
-     * What the file says. Each text may be empty.
+     * The content of the file. Each string may be empty.
      *
-     * @param id random, so that a restored directory gets another one
-     * @param url where the backup was last seen
-     * @param keyId of the key that encrypted it
-     * @param refusal why release 0.5.0 has refused to start with that URL. Later ones use the file
+     * @param id the server's random id, which a restored directory does not inherit
+     * @param url where the continuous backup was last seen
+     * @param keyId the id of the key that encrypted that backup
+     * @param refusal why release 0.5.0 has rejected starting with that URL. Later releases use the file
      *     {@code BACKUP_CONFLICT}
-     * @param encrypts whether this database has had a backup key, so that it must not go on without one
-     * @param origin the location of the continuous backup of the database that was copied or restored, until a server
-     *     here has seen one
-     * @param resolved the {@link Bucket#location} of {@code url} at that time, if the two differ
+     * @param encrypts whether this database has had a backup encryption key, so that it must not continue without one
+     * @param origin in a snapshot backup or a restored directory, the location of the original database's continuous
+     *     backup. Cleared once a server here has seen a backup
+     * @param resolved the {@link Bucket#location} of {@code url} when it was last seen, if the two differ
      */
     public record Content(
             String id, String url, String keyId, String refusal, boolean encrypts, String origin, String resolved) {
-        /** Of a directory that has no file. */
+        /** The content that is assumed if the file does not exist. */
         public static final Content NONE = new Content("", "", "", "", false, "", "");
 
-        /** Of a backup copy or a restored directory. */
+        /**
+         * Returns the content for a snapshot backup or a restored directory, which has no server id and has not seen a
+         * continuous backup.
+         */
         public static Content ofCopy(boolean encrypts, String origin) {
             return new Content("", "", "", "", encrypts, origin, "");
         }
 
-        /** Where the backup was last seen, as precisely as that is known; empty if nowhere. */
+        /**
+         * Returns where the continuous backup was last seen: its resolved location if known, and otherwise its URL.
+         * Empty if none was seen.
+         */
         public String location() {
             return url.isEmpty() || resolved.isEmpty() ? url : resolved;
         }
 
-        /** Records that the server has seen its backup, which takes the place of the {@link #origin}. */
+        /**
+         * Returns this content updated for a continuous backup that the server has just seen. That backup replaces the
+         * {@link #origin}.
+         */
         public Content seenAt(String newUrl, String location, String newKeyId) {
             return new Content(
                     id,
@@ -71,7 +82,7 @@ public record BackupWriterFile(FileSystem fileSystem, Path root) {
             return new Content(other, url, keyId, refusal, encrypts, origin, resolved);
         }
 
-        /** Adds the demand for encryption. */
+        /** Returns this content with backup encryption marked as required. */
         public Content encrypting() {
             return new Content(id, url, keyId, refusal, true, origin, resolved);
         }
@@ -90,7 +101,10 @@ public record BackupWriterFile(FileSystem fileSystem, Path root) {
         return root.resolve(DataDirectory.BACKUP_WRITER);
     }
 
-    /** Older releases write fewer lines. There the id of a key is the demand for encryption. */
+    /**
+     * Reads the file, or returns {@link Content#NONE} if it does not exist. Older releases write fewer lines, and in
+     * their files a key id implies that encryption is required.
+     */
     public Content read() throws IOException {
         if (!fileSystem.exists(path())) {
             return Content.NONE;
@@ -122,8 +136,8 @@ public record BackupWriterFile(FileSystem fileSystem, Path root) {
     }
 
     /**
-     * Lets a snapshot backup or a restored directory expect the continuous backup and its encryption as this directory
-     * does.
+     * Writes this file into a snapshot backup or a restored directory, so that it expects the same continuous backup
+     * and encryption as this directory.
      */
     void passOn(Path to) throws IOException {
         BackupWriterFile target = new BackupWriterFile(fileSystem, to);

@@ -13,17 +13,17 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The written and the waiting breaks of all ledgers of a database.
+ * The recording gaps ("breaks") of all ledgers of a database, both those written as entries and the pending ones.
  *
- * @param shards by shard
+ * @param shards the gaps of each shard
  */
 public record BreakList(List<List<Break>> shards) {
     public static final BreakList EMPTY = new BreakList(List.of());
 
-    /** Stands between two shards. No line of a {@link BreaksFile} is empty. */
+    /** Matches the empty line that separates two shards. No line of a {@link BreaksFile} is empty. */
     private static final String EMPTY_LINE = "(?<![^\n])\n";
 
-    /** Parses a {@link #text}. */
+    /** Parses the result of {@link #text}. */
     public static BreakList parse(String text) throws CorruptionException {
         List<List<Break>> shards = new ArrayList<>();
         for (String lines : text.split(EMPTY_LINE, -1)) {
@@ -32,7 +32,9 @@ public record BreakList(List<List<Break>> shards) {
         return new BreakList(shards);
     }
 
-    /** For each shard the lines of a {@link BreaksFile}, with an empty line between two shards. */
+    /**
+     * Encodes the list: each shard's gaps in the format of {@link BreaksFile}, with an empty line between two shards.
+     */
     public String text() {
         return shards.stream()
                 .map(each -> new String(BreaksFile.encode(each), UTF_8))
@@ -47,14 +49,14 @@ public record BreakList(List<List<Break>> shards) {
         return shards.stream().allMatch(List::isEmpty);
     }
 
-    /** Whether a ledger was restored after a time, in microseconds since the Unix epoch. */
+    /** Returns whether any ledger was restored after the given time, in microseconds since the epoch. */
     boolean hasRestoreAfter(long time) {
         return shards.stream()
                 .flatMap(List::stream)
                 .anyMatch(each -> each.kind() == Break.Kind.RESTORED && each.at() > time);
     }
 
-    /** The losses of a shard that another list lacks. */
+    /** Returns the data losses that this list has for a shard, and {@code other} lacks. */
     List<Break> lossesMissingIn(BreakList other, int shard) {
         List<String> known = other.of(shard).stream().map(Break::key).toList();
         return of(shard).stream()
@@ -62,7 +64,7 @@ public record BreakList(List<List<Break>> shards) {
                 .toList();
     }
 
-    /** The breaks of both lists. */
+    /** Returns the union of both lists' recording gaps, by shard. */
     public BreakList merge(BreakList other) {
         List<List<Break>> both = new ArrayList<>();
         for (int shard = 0; shard < Math.max(shards.size(), other.shards.size()); shard++) {

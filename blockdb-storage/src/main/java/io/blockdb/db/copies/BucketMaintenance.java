@@ -6,56 +6,75 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All work on a continuous backup beside the upload of new blocks. It runs in a thread of its own, so uploads go on.
- * Each method does a small piece, and returns whether there may be more to do at once.
+ * All work on a continuous backup other than uploading new blocks. It runs on its own thread, so that uploads continue
+ * meanwhile. {@link #erase}, {@link #renewLocks} and {@link #pack} each do a small amount of work, and return whether
+ * there may be more to do immediately.
  *
- * <p>Crashes: it keeps nothing that a listing does not tell the next writer.
+ * <p>It keeps no state that the next writer cannot recover from the bucket after a crash.
  *
- * <p>Threading: one thread does the work. Any thread may copy stamps, and ask for problems.
+ * <p>Those three methods are confined to one thread. Any thread may call {@link #copyFiles} and the methods that report
+ * problems.
  */
 public abstract class BucketMaintenance {
     /**
-     * Removes erased values.
+     * Removes some erased values from the backup, and returns whether there may be more to do.
      *
-     * @param hurry whether somebody waits for it
+     * @param hurry whether a caller is waiting, so that erasures are not delayed for batching
      */
     public abstract boolean erase(boolean hurry) throws IOException;
 
-    /** Renews locks, and reads when they end. */
+    /**
+     * Renews some of the S3 object locks that are due, or reads their expiry. Returns whether there may be more to do.
+     */
     public abstract boolean renewLocks() throws IOException;
 
-    /** Repairs, packs, checks and deletes, in this order of urgency. */
+    /**
+     * Does the most urgent piece of work, in this order: repairing, writing pack files, scrubbing, and deleting
+     * superseded objects. Returns whether there may be more to do.
+     */
     public abstract boolean pack(Bucket dataDirectory) throws IOException;
 
-    /** Copies the new time stamps of a server's data directory, and its lists of members and of former backups. */
+    /**
+     * Uploads the new RFC 3161 timestamps in a server's data directory, and its lists of members and of former backups.
+     */
     public abstract void copyFiles(Bucket dataDirectory) throws IOException;
 
     /**
-     * Lists the uploads that are not yet packed, and returns whether none is missing. A missing one becomes
-     * {@link #damage}, if this process writes the backup. Any thread may call it.
+     * Lists the backup steps that are not yet in a pack file, and returns whether none is missing. If this process
+     * writes the backup, a missing step is also reported by {@link #damage}. Any thread may call this.
      */
     public abstract boolean hasAllSteps() throws IOException;
 
-    /** An object that is lost or damaged and not yet written again, or null. */
+    /** Describes a missing or corrupt object that is not yet repaired, or returns null if none is known. */
     public abstract @Nullable String damage();
 
     /**
-     * The earliest end of a lock that a restore needs, as the bucket states it: the epoch for none, null if unknown.
+     * Returns the earliest lock expiry that the bucket reports for the objects that a restore needs. That is the epoch
+     * if one of them has no lock, and null if it is not known.
      */
     public abstract @Nullable Instant lockedUntil();
 
-    /** Names an object that a restore needs and that can be deleted although locks are asked for; or null. */
+    /**
+     * Describes an object that a restore needs, and that can be deleted although object locks are configured. Returns
+     * null if none is known.
+     */
     public abstract @Nullable String unlocked();
 
-    /** Names an archived object that may still have an erased value, or null. */
+    /**
+     * Describes an object in an archive storage class that may still contain an erased value, or returns null if there
+     * is none.
+     */
     public abstract @Nullable String archived();
 
-    /** Why the bucket would not be accepted for a new backup, or null. */
+    /**
+     * Returns why the bucket has failed its self-test, and so would be rejected for a new backup, or null if it has
+     * not.
+     */
     public abstract @Nullable String unfit();
 
-    /** Why the backup goes on without packs, or null. */
+    /** Returns why the backup continues without writing pack files, or null if nothing prevents them. */
     public abstract @Nullable String packsBlocked();
 
-    /** Why the newest restore point lacks signatures, or null. */
+    /** Returns why the newest restore point lacks signatures, or null if it has them all. */
     public abstract @Nullable String unsigned();
 }

@@ -8,14 +8,15 @@ import java.time.InstantSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The times and sizes by which a continuous backup is locked and packed.
+ * The durations and sizes that govern the object locks and pack files of a continuous backup.
  *
- * @param lock how long a final pack is locked, or zero
+ * @param lock the duration of a final pack file's S3 object lock, or zero for no locks
+ * @param clock the wall clock
  * @param monotonicClock measures the expiry of a lease, which a step of the wall clock must not shorten
- * @param packSteps this many steps are packed without waiting for their age
- * @param packBytes a pack is full at this size
- * @param mergeCount this many interim packs are merged without waiting for their age
- * @param listedPacks up to this many packs are listed all at once, and more in slices
+ * @param packSteps the number of backup steps that triggers a pack file, whatever their age
+ * @param packBytes the size in bytes at which a pack file is full
+ * @param mergeCount the number of interim pack files that triggers a merge, whatever their age
+ * @param listedPacks the most pack files that are listed at once. A larger backup is listed in slices
  */
 public record BucketPolicy(
         Duration lock,
@@ -25,30 +26,34 @@ public record BucketPolicy(
         int packBytes,
         int mergeCount,
         int listedPacks) {
-    /** How long steps and points stay beside their pack. Shards can be restored to each of these points. */
+    /**
+     * How long backup steps and restore points are kept although a pack file contains them. During that time, shards
+     * can be restored to each of those points.
+     */
     public static final Duration STEP_LIFE = Duration.ofDays(1);
 
+    /** The age at which interim pack files are merged, even if there are few. */
     public static final Duration MERGE_AGE = Duration.ofDays(7);
 
     private static final int LISTING_PAGE = 1000;
 
-    /** Lists as many packs at once as one request returns. */
+    /** Creates a policy with a single clock, which lists as many pack files at once as one request returns. */
     public BucketPolicy(Duration lock, InstantSource clock, int packSteps, int packBytes, int mergeCount) {
         this(lock, clock, packSteps, packBytes, mergeCount, LISTING_PAGE);
     }
 
-    /** Uses one clock as both the wall clock and the monotonic one. */
+    /** Creates a policy that uses one clock as both the wall clock and the monotonic clock. */
     public BucketPolicy(
             Duration lock, InstantSource clock, int packSteps, int packBytes, int mergeCount, int listedPacks) {
         this(lock, clock, clock, packSteps, packBytes, mergeCount, listedPacks);
     }
 
-    /** The policy of a server. A pack is built in memory, so a small heap gets smaller packs. */
+    /** Returns the policy that a server uses. A pack file is built in memory, so a small heap gets smaller ones. */
     public static BucketPolicy of(Duration lock) {
         return of(lock, Environment.system().clock());
     }
 
-    /** As {@link #of(Duration)}, with another clock than the machine's. */
+    /** Returns the policy that a server uses, with the given clock instead of the system's. */
     public static BucketPolicy of(Duration lock, Environment.Clock clock) {
         long packBytes = Math.min(16 << 20, Runtime.getRuntime().maxMemory() / 16);
         return new BucketPolicy(
@@ -69,17 +74,20 @@ public record BucketPolicy(
         return interim ? min(lock, MERGE_AGE.multipliedBy(2)) : lock;
     }
 
-    /** When a lock ends that begins now; null for no lock. */
+    /** Returns the expiry of an object lock of the given duration that begins now, or null if the duration is zero. */
     public @Nullable Instant until(Duration time) {
         return time.isZero() ? null : clock.instant().plus(time);
     }
 
-    /** At this age a step is packed, long before its lock ends. */
+    /** Returns the age at which backup steps are packed, which is well before their locks expire. */
     public Duration packAge() {
         return lock.isZero() ? Duration.ofHours(1) : min(lock.dividedBy(4), Duration.ofHours(1));
     }
 
-    /** Whether a lock that began with a version has ended. A directory has no locks. */
+    /**
+     * Returns whether an object version is older than the lock with which it was written, so that it should be
+     * deletable. Always true in a directory, which has no locks.
+     */
     public boolean hasOutlived(Version version, Duration firstLock) {
         Instant written = version.time();
         return written == null || firstLock.isZero() || written.plus(firstLock).isBefore(clock.instant());

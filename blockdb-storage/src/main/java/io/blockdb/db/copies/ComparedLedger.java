@@ -6,12 +6,13 @@ import io.blockdb.ledger.LedgerBlock;
 import java.io.IOException;
 
 /**
- * One ledger of a database, as it is compared with a continuous backup.
+ * One ledger of a database, as input to a comparison with a continuous backup.
  *
- * @param blocks how many it has: at least one, counted after the end of the backup was read
+ * @param blocks the ledger's block count, at least 1. It must be taken after the end of the backup was read
+ * @param frames reads the ledger's encoded blocks
  */
 public record ComparedLedger(int shard, long blocks, BackupEnd.Frames frames) {
-    /** Whether its first {@code count} blocks end with a hash. */
+    /** Returns whether the ledger has at least {@code count} blocks, and the last of those has the given hash. */
     public boolean has(long count, Hash lastHash) throws IOException {
         return count == 0 || (count <= blocks && block(count - 1).hash().equals(lastHash));
     }
@@ -20,7 +21,7 @@ public record ComparedLedger(int shard, long blocks, BackupEnd.Frames frames) {
         return block(blocks - 1).header().ledgerId();
     }
 
-    /** Decodes one of its {@link #frames}. */
+    /** Decodes a block that {@link #frames} has returned. */
     public LedgerBlock parse(byte[] frame) throws IOException {
         return LedgerBlock.received("shard " + shard, frame);
     }

@@ -15,10 +15,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The backup copies of all members, also of former ones. Lists can be merged in any order, and more than once, with the
- * same result. So members and the continuous backup pass them on without a leader or a clock.
+ * The snapshot backups ("copies") of all members, including former members. The list is a state-based CRDT: merging is
+ * commutative, associative and idempotent. Members and the continuous backup can therefore exchange it without a leader
+ * or a clock.
  *
- * @param copies one for each member and directory, sorted
+ * @param copies one element for each member and directory, sorted
  */
 public record CopyList(List<Copy> copies) {
     public static final CopyList EMPTY = new CopyList(List.of());
@@ -26,18 +27,23 @@ public record CopyList(List<Copy> copies) {
     static final Pattern LINE = Pattern.compile("([0-9]{1,18}) ([0-9]{1,18}) ([0-9]{1,18}) ([^ ]*) (.+)");
 
     /**
-     * @param directory text, because the member may have another operating system
-     * @param timeMicros no block of the copy is newer
-     * @param height of the newest block; with shards, of shard 0
-     * @param changes how often its member has deleted it or written it again. Without this count, an older list would
-     *     bring a deleted copy back
+     * One snapshot backup of one member.
+     *
+     * @param directory the backup's path, as a string because the member may run another operating system
+     * @param timeMicros an upper bound of the timestamps of the backup's blocks, in microseconds since the epoch
+     * @param height the height of the backup's newest block; with shards, that of shard 0
+     * @param changes how often the member has deleted or recreated the backup, so an odd number means deleted. Without
+     *     this count, merging an older list would bring a deleted backup back
      */
     public record Copy(String member, String directory, long timeMicros, long height, long changes) {
         public boolean exists() {
             return changes % 2 == 0;
         }
 
-        /** The directory, with an underscore for unusual characters if this machine's paths cannot have them. */
+        /**
+         * Returns the directory as a path. If it is not a valid path on this machine, unusual characters are replaced
+         * by underscores.
+         */
         public Path path() {
             try {
                 return Path.of(directory);
@@ -74,7 +80,7 @@ public record CopyList(List<Copy> copies) {
         }
     }
 
-    /** Merges the copies that have the same member and directory. */
+    /** Sorts the elements, and merges those with the same member and directory. */
     public CopyList {
         Map<Copy, Copy> merged =
                 new TreeMap<>(Comparator.comparing(Copy::member).thenComparing(Copy::directory));
@@ -92,7 +98,11 @@ public record CopyList(List<Copy> copies) {
         return CheckedLines.text(copies.stream().map(Copy::line));
     }
 
-    /** @param source where the text is from, for a message */
+    /**
+     * Parses the result of {@link #text}.
+     *
+     * @param source where the string came from, for an error message
+     */
     public static CopyList parse(String source, String text) throws CorruptionException {
         return new CopyList(CheckedLines.parse(source, text.getBytes(UTF_8), LINE, Copy::parse));
     }

@@ -19,14 +19,16 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Keeps a {@link CopyList} in a data directory, in step with the directory's own {@link KnownBackups}.
+ * Stores the {@link CopyList} of all members' snapshot backups in a data directory, and keeps it consistent with
+ * {@link KnownBackups}, the directory's list of its own backups.
  *
- * <p>An operator may delete a line of that file with its copy. A replaced or restored member lacks such lines too. To
- * tell the two apart, this file marks each copy that it has seen there. The marks never leave the directory.
+ * <p>An operator who deletes a backup may delete its line from that own list. But the list of a replaced or restored
+ * member lacks such lines too. To distinguish the two cases, this file marks each backup that it has seen in the own
+ * list. The marks are never sent to other members.
  *
- * <p>Crashes: a line is durable before its mark, so no crash makes a copy look deleted.
+ * <p>A line in the own list is durable before its mark is written, so no crash makes a backup look deleted.
  *
- * <p>Threading: any thread reads, and one at a time updates.
+ * <p>Any thread may read, but only one at a time may update.
  */
 public record CopyListFile(FileSystem fileSystem, Path root) {
     private static final String MARK = "here ";
@@ -48,7 +50,11 @@ public record CopyListFile(FileSystem fileSystem, Path root) {
         }
     }
 
-    /** @throws CorruptionException if a line is damaged */
+    /**
+     * Reads the file, only to check it.
+     *
+     * @throws CorruptionException if a line is corrupt
+     */
     public void check() throws IOException {
         List<Line> unused = read();
     }
@@ -58,8 +64,8 @@ public record CopyListFile(FileSystem fileSystem, Path root) {
     }
 
     /**
-     * The stored copies, with the operator's deletions. A file that is missing as a whole was lost, and deletes
-     * nothing.
+     * Returns the stored snapshot backups, marking as deleted those whose lines the operator has removed from the own
+     * list. If that list's file is missing entirely, it counts as lost, and nothing is deleted.
      */
     private List<Copy> afterDeletions(List<Line> lines, List<KnownBackup> own) throws IOException {
         boolean lost = !fileSystem.exists(root.resolve(KnownBackups.FILE_NAME));
@@ -71,7 +77,7 @@ public record CopyListFile(FileSystem fileSystem, Path root) {
                 .toList();
     }
 
-    /** Adds a list, and the changes of this member's own one. Returns all that is known. */
+    /** Merges {@code news} and the changes to this member's own list into the file, and returns the merged list. */
     public CopyList update(String member, CopyList news) throws IOException {
         List<Line> before = read();
         List<KnownBackup> own = KnownBackups.read(fileSystem, root);
@@ -80,7 +86,7 @@ public record CopyListFile(FileSystem fileSystem, Path root) {
             found.add(new Copy(member, backup.directory().toString(), backup.timeMicros(), backup.height(), 0));
         }
         Set<String> listed = directories(own);
-        // A server that was renamed still has the copies of its former name.
+        // A renamed server still owns the snapshot backups listed under its former name.
         Set<String> names = new HashSet<>(Set.of(member));
         before.stream().filter(Line::marked).forEach(line -> names.add(line.copy.member()));
 
@@ -106,13 +112,14 @@ public record CopyListFile(FileSystem fileSystem, Path root) {
         return new CopyList(after.stream().map(Line::copy).toList());
     }
 
-    /** The directories of the copies that may have a block of this directory's ledger. */
+    /** Returns the directories of the snapshot backups that may contain the given block of this directory's ledger. */
     public List<Path> having(BlockHeader block) throws IOException {
         Set<Path> found = matching(copy -> copy.height() >= block.height());
         Path shards = root.toAbsolutePath().normalize().getParent();
         Path top = shards != null && shards.endsWith("shards") ? shards.getParent() : null;
         if (top != null) {
-            // A shard's own list is lost when the shard moves. The lists at the top have only the heights of shard 0.
+            // A shard's own list is lost when the shard moves, so also search the top-level lists. They have only the
+            // heights of shard 0, so compare by time.
             found.addAll(new CopyListFile(fileSystem, top).matching(copy -> copy.timeMicros() >= block.timestamp()));
         }
         return List.copyOf(found);

@@ -17,25 +17,25 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The continuous backups that a server has left behind. They get no more erasures, so an erasure names them. A line of
- * the file has the time at which the server began to use another one, in microseconds since the Unix epoch, a space,
- * and the backup's location.
+ * The file {@code BACKUPS_FORMER}, which lists the continuous backups that a server no longer writes. Erasures do not
+ * reach them, so each erasure reports them. A line has the time at which the server switched to another backup, in
+ * microseconds since the epoch, a space, and the former backup's location.
  *
- * <p>Threading: any thread reads, and one at a time adds.
+ * <p>Any thread may read, but only one at a time may add.
  *
  * @param root the data directory
  */
 public record FormerBackups(FileSystem fileSystem, Path root) {
     /**
-     * Begins all advice to delete a backup. A server cannot know whether it is a copy whose original still writes
-     * there.
+     * The prefix of all advice to delete a continuous backup. A server cannot know whether it is a copy whose original
+     * still writes there.
      */
     static final String IF_UNUSED = "Another server may still use it, such as the original of a clone or a trial."
             + " Only if no other server does, ";
 
     private static final Pattern LINE = Pattern.compile("^([0-9]{1,18}) (.+)$", Pattern.MULTILINE);
 
-    /** A longer file was not written by BlockDB. */
+    /** The most bytes read from the file. BlockDB never writes a longer one. */
     private static final int LENGTH_MAX = 16 << 20;
 
     private String text() throws IOException {
@@ -50,11 +50,14 @@ public record FormerBackups(FileSystem fileSystem, Path root) {
     }
 
     public void add(String location, long micros) throws IOException {
-        // An operator edits this file, so it may not end with a line break.
+        // Start a new line, because an operator may have edited the file and left no final line break.
         write(text() + "\n" + micros + " " + location);
     }
 
-    /** Tells a snapshot backup or a restored directory of the present continuous backup, and of all former ones. */
+    /**
+     * Copies the records of the current continuous backup and of all former ones into a snapshot backup or a restored
+     * directory.
+     */
     public void passOn(Path directory) throws IOException {
         new BackupWriterFile(fileSystem, root).passOn(directory);
         FormerBackups copy = new FormerBackups(fileSystem, directory);
@@ -76,8 +79,8 @@ public record FormerBackups(FileSystem fileSystem, Path root) {
     }
 
     /**
-     * The locations of the backups that may have a block with this time. They include the one that the server has used
-     * last, and in a restored directory the one of the original database.
+     * Returns the locations of the continuous backups that may contain a block with the given timestamp. They include
+     * the backup that the server has used last and, in a restored directory, that of the original database.
      */
     public List<String> having(long micros) throws IOException {
         Set<String> locations = new LinkedHashSet<>();
@@ -96,7 +99,11 @@ public record FormerBackups(FileSystem fileSystem, Path root) {
         return new BackupWriterFile(fileSystem, root).read();
     }
 
-    /** The warnings for a value with this time that is erased while the server is stopped. */
+    /**
+     * Returns the warnings about continuous backups for an erasure made while the server is stopped.
+     *
+     * @param micros the timestamp of the erased value's block, in microseconds since the epoch
+     */
     public List<String> warningsWithoutServer(long micros) throws IOException {
         BackupWriterFile.Content writer = writer();
         // A restored database usually continues the backup of the original.
@@ -117,11 +124,10 @@ public record FormerBackups(FileSystem fileSystem, Path root) {
     }
 
     /**
-     * The warning for a backup that this server no longer writes. It advises deleting that backup only if it is
-     * certainly not the one in use.
+     * Returns the warning that a continuous backup that this server no longer writes may still contain an erased value.
+     * It advises deleting that backup only if it is certainly not the one in use.
      *
-     * @param present the location of the backup that is in use, which may lie inside the former one; empty if there is
-     *     none
+     * @param present the location of the backup in use, which may lie inside the former one; empty if there is none
      */
     public static String warning(String location, String present) {
         String forget = "empty each line with its URL in the data directory's files " + DataDirectory.BACKUPS_FORMER

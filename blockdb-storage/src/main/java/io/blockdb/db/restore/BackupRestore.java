@@ -40,20 +40,19 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates a database from a backup, and proves it before anybody opens it.
- *
+ * Creates a database from the snapshot backup of one ledger, and verifies it before it can be opened.
  * <ol>
- * <li>Copy the ledger into a temporary directory inside the target, and read the copy back.
- * <li>Check the whole ledger: chain, roots, values, erasures. Compare its root with the backup's checkpoint, and check
- *   the checkpoint with keys that the caller trusts, or else with the keys that the ledger names. Trusted keys must
- *   have signed every block.
- * <li>Rebuild the index. The one in the backup is not used, because nothing proves it.
- * <li>Move the files into the target.
+ *   <li>Copy the ledger into a temporary directory inside the target.
+ *   <li>Read the copy back, and verify the hash chain, the Merkle roots, the values and the erasures. Compare the
+ *       ledger's root with the backup's checkpoint. Check the checkpoint's signatures with the caller's trusted keys,
+ *       which must cover every block, or else with the keys recorded in the ledger.
+ *   <li>Rebuild the index. The backup's index is not used, because nothing authenticates it.
+ *   <li>Move the files into the target.
  * </ol>
  *
- * <p>Crashes: the next run continues with the temporary directory.
+ * <p>After a crash, the next run continues with the temporary directory.
  *
- * <p>Threading: one thread.
+ * <p>Not thread-safe.
  */
 public final class BackupRestore {
     private final Path backup;
@@ -64,19 +63,27 @@ public final class BackupRestore {
     private final CopyProgress progress;
     private final FileSystem fileSystem;
     private final FileCopies copies;
-    private final RestoreTarget place;
+    private final RestoreTarget restoreTarget;
 
-    /** A copy loses only unsigned blocks, so their protections are listed and never carried. */
+    /**
+     * Reports the legal holds, revocations and other protections in omitted blocks, without applying them. A restore
+     * from a snapshot backup omits only unsigned blocks, which may be forged.
+     */
     private final ProtectionCarrier protections = new ProtectionCarrier(false, true);
 
     private @Nullable ShardLayout layout;
     private long bytesDone;
     private long bytesTotal;
 
-    /** Where the copied blocks end, and how many erasures of later blocks were repeated after them. */
+    /** The end of the copied blocks, and the number of erasures from omitted blocks that were appended after them. */
     private record Copied(End end, long erasures) {}
 
-    /** @param opener opens the restored database once, which rebuilds its index */
+    /**
+     * Prepares a restore.
+     *
+     * @param trusted the keys that must have signed every block, or null to trust the keys recorded in the ledger
+     * @param opener opens the restored database once, which rebuilds its index
+     */
     public BackupRestore(
             Path backup,
             Path target,
@@ -92,12 +99,15 @@ public final class BackupRestore {
         this.progress = progress;
         this.fileSystem = options.environment().fileSystem();
         this.copies = new FileCopies(fileSystem);
-        this.place = new RestoreTarget(fileSystem, target);
+        this.restoreTarget = new RestoreTarget(fileSystem, target);
     }
 
     /**
-     * @param dropUnsigned whether to leave out the blocks after the checkpoint
-     * @param warnings hears of blocks that somebody has written to the copy
+     * Runs the restore.
+     *
+     * @param dropUnsigned whether to omit the blocks after the checkpoint, instead of failing, if trusted keys are
+     *     given
+     * @param warnings receives a message if the backup was used as a database, and has blocks of its own
      */
     public RestoreResult run(boolean dropUnsigned, Consumer<String> warnings) throws IOException {
         Path temporary = begin();
@@ -116,8 +126,9 @@ public final class BackupRestore {
     }
 
     /**
-     * An update of a backup replaces ledger, checkpoint and description, in this order. If it broke off before the last
-     * step, the only checkpoint is that of the longer ledger, so that one is restored.
+     * Returns the backup's description, extended to the ledger's end if an update was interrupted. An update replaces
+     * ledger, checkpoint and description in this order. If it stopped before the last, the only checkpoint is that of
+     * the longer ledger, so that ledger is restored.
      */
     private BackupFormat.Content upTo(@Nullable Checkpoint checkpoint, DataDirectory from, BackupFormat.Content content)
             throws IOException {
@@ -132,8 +143,8 @@ public final class BackupRestore {
     }
 
     /**
-     * Somebody may have used the copy as a database. Its checkpoint does not cover those blocks, so they count as
-     * unsigned.
+     * Returns the backup's description, extended by any blocks written while the backup was used as a database. The
+     * backup's checkpoint does not cover those blocks, so they count as unsigned.
      */
     private BackupFormat.Content withWrites(DataDirectory from, BackupFormat.Content content, Consumer<String> warnings)
             throws IOException {
@@ -148,16 +159,16 @@ public final class BackupRestore {
                 content.ledgerId(), end, content.timeMicros(), content.checkpoint(), content.keys(), content.files());
     }
 
-    /** Checks the target, and returns the temporary directory. */
+    /** Checks that the target directory can be used, and returns the path of the temporary directory inside it. */
     Path begin() throws IOException {
         if (target.startsWith(backup) || backup.startsWith(target)) {
             throw new IllegalArgumentException(
                     target + " and " + backup + ": the restored database needs its own directory");
         }
-        return place.begin();
+        return restoreTarget.begin();
     }
 
-    /** Copies one ledger into a temporary directory, proves it, and builds its index. */
+    /** Copies one ledger into a temporary directory, verifies it, and builds its index. */
     RestoreResult copy(
             DataDirectory from,
             Path temporary,
@@ -179,7 +190,7 @@ public final class BackupRestore {
                             + ". A restore without keys takes them too. Unless the backup has"
                             + " shards, 'restore --drop-unsigned' leaves them out, and lists their entries");
         }
-        place.create();
+        restoreTarget.create();
         bytesTotal = 2
                 * content.files().stream()
                         .filter(file -> file.name().startsWith("ledger/"))
@@ -197,10 +208,10 @@ public final class BackupRestore {
         } catch (CorruptionException | DivergedException e) {
             throw new BackupRefusedException(from.root() + " cannot be proved: " + e.getMessage(), e);
         }
-        // The stamps of all shards lie at the top of a data directory.
+        // The timestamps of all shards belong in the top-level data directory.
         long damaged;
-        try (LossReport lost = new LossReport(fileSystem, place.temporary())) {
-            TimeStampCopier.restore(options.environment(), from.root(), place.temporary(), report, lost);
+        try (LossReport lost = new LossReport(fileSystem, restoreTarget.temporary())) {
+            TimeStampCopier.restore(options.environment(), from.root(), restoreTarget.temporary(), report, lost);
             damaged = lost.damagedObjects();
         }
         MemberList.copy(fileSystem, from.root(), temporary);
@@ -214,7 +225,7 @@ public final class BackupRestore {
                 protections.carryInto(ledger, now);
             }
         }
-        place.recordBreak(temporary, BreaksFile.read(fileSystem, from.root()), end, now);
+        restoreTarget.recordBreak(temporary, BreaksFile.read(fileSystem, from.root()), end, now);
         return new RestoreResult(
                 new BucketReport(
                         List.of(report),
@@ -232,7 +243,10 @@ public final class BackupRestore {
                 protections.report());
     }
 
-    /** After {@link #copy}: the shards that the ledger names, or null. */
+    /**
+     * Returns the shard layout recorded in the ledger, or null if the ledger is not a shard. Call it after
+     * {@link #copy}.
+     */
     @Nullable
     ShardLayout layout() {
         return layout;
@@ -244,10 +258,10 @@ public final class BackupRestore {
                 && BackupFormat.read(fileSystem, temporary, BackupFormat.PART_NAME)
                         .files()
                         .isEmpty()) {
-            place.clear(); // An earlier run has written blocks, not copied files.
+            restoreTarget.clear(); // An earlier run has appended blocks, so its segments cannot be reused.
         }
         try (DataDirectory to = DataDirectory.open(fileSystem, temporary, false, true)) {
-            place.prepare(to.root(), content);
+            restoreTarget.prepare(to.root(), content);
             new LedgerCopy(
                             fileSystem,
                             from.ledger(),
@@ -264,7 +278,7 @@ public final class BackupRestore {
 
     private Copied copyFirst(long blocks, DataDirectory from, Path temporary, BackupFormat.Content content)
             throws IOException {
-        place.clear();
+        restoreTarget.clear();
         try (Ledger source = read(from, content.head());
                 LedgerRestoreWriter writer =
                         new LedgerRestoreWriter(temporary, options, blocks - 1, Long.MAX_VALUE, protections);
@@ -287,9 +301,9 @@ public final class BackupRestore {
                 blocks -> 0);
     }
 
-    /** Moves the files into the target. */
+    /** Moves the restored files from the temporary directory into the target. */
     void finish() throws IOException {
-        place.finish();
+        restoreTarget.finish();
     }
 
     private BackupFormat.Content content(Path root) throws IOException {
@@ -332,7 +346,8 @@ public final class BackupRestore {
             }
         }
         fileSystem.syncDirectory(to.keys());
-        // Anyone who erases a value in the restored database must learn that the backup still contains it.
+        // Register the backup, so that an erasure in the restored database reports that the backup still contains the
+        // value.
         KnownBackups.record(
                 fileSystem,
                 to.root(),
@@ -387,11 +402,11 @@ public final class BackupRestore {
         }
     }
 
-    /** Whether a refused checkpoint would pass with a threshold of 1. */
+    /** Returns whether a rejected checkpoint would be accepted with a signature threshold of 1. */
     private static boolean lacksOnlySigners(
-            Checkpoint refused, SignatureAudit signatures, CheckpointVerifier verifier) {
+            Checkpoint rejected, SignatureAudit signatures, CheckpointVerifier verifier) {
         try {
-            signatures.verify(refused, verifier.ofAnySigner());
+            signatures.verify(rejected, verifier.ofAnySigner());
             return true;
         } catch (ProofException e) {
             return false;

@@ -49,15 +49,16 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates a data directory from a continuous backup. It writes the ledgers while {@link BucketAudit} reads them, builds
- * their indexes, and moves them into place when all is proved. If it may drop blocks, it first reads the backup
- * once to find where to end. If it leaves blocks out, it carries their protections into the ledgers at the end.
+ * Creates a data directory from a continuous backup. It writes the ledgers into a temporary directory while
+ * {@link BucketAudit} reads and verifies them, builds their indexes, and moves them into the target once everything is
+ * verified. In a mode that may drop unverifiable blocks, a first pass finds where to end. If later blocks are omitted,
+ * {@link ProtectionCarrier} finally applies their legal holds, revocations and other protections.
  *
- * <p>Crashes: a file in the temporary directory says which steps the ledgers there have. The next run with the same
- * request checks these ledgers, and reads on. If that fails, if it may drop blocks, or if the last run had begun to
- * carry protections, it starts again.
+ * <p>A progress file in the temporary directory records how many backup steps are restored. After a crash, the next run
+ * with the same request verifies the ledgers there, and resumes. It starts again from the beginning if that
+ * verification fails, if the mode may drop blocks, or if the previous run had begun to apply protections.
  *
- * <p>Threading: one thread.
+ * <p>Not thread-safe.
  */
 public final class BucketRestore implements BucketAudit.Receiver {
     private static final String PROGRESS = "RESTORED_STEPS";
@@ -72,32 +73,38 @@ public final class BucketRestore implements BucketAudit.Receiver {
     private final Options options;
     private final FileSystem fileSystem;
     private final RestoredLedger.Opener opener;
-    private final Consumer<String> notes;
+    private final Consumer<String> messages;
     private final List<LedgerRestoreWriter> ledgers = new ArrayList<>();
 
-    /** By shard: a restore must end with at most this many entries, because a later transaction could not end. */
+    /**
+     * By shard: the most entries that may be restored. The limit excludes a prepared transaction that could not be
+     * resolved, because one of its values is missing.
+     */
     private final Map<Integer, Long> entriesMax = new HashMap<>();
 
-    /** By shard: the end of the last block that is proved or listed as lost. */
-    private final List<End> listed = new ArrayList<>();
+    /** By shard: the end of the blocks that are either verified or already reported as lost. */
+    private final List<End> accountedFor = new ArrayList<>();
 
-    /** That of the request. A restore to the past becomes a salvage if newer objects need a missing key. */
+    /**
+     * The restore mode, initially that of the request. A point-in-time recovery becomes a salvage if newer objects need
+     * a missing encryption key.
+     */
     private RestoreRequest.Mode mode;
 
     private @Nullable LossReport losses;
 
-    /** Whether the ledgers have all blocks that were read, so that the next run could go on from here. */
+    /** Whether the restored ledgers have all blocks read so far, so that a later run could resume from here. */
     private boolean resumable;
 
     private long savedSteps;
     private long savedBytes;
 
     /**
-     * What a restored ledger says of shards.
+     * The state of one restored ledger that matters for finishing the restore.
      *
-     * @param layout null if it is no shard
-     * @param parts those of transactions that have not ended
-     * @param breaks those that are entries
+     * @param layout the shard layout, or null if the ledger is not a shard
+     * @param parts the prepared parts of cross-shard transactions that are not resolved
+     * @param breaks the recording gaps that are already ledger entries
      */
     private record ShardState(@Nullable ShardLayout layout, List<OpenPart> parts, List<Break> breaks) {}
 
@@ -107,7 +114,7 @@ public final class BucketRestore implements BucketAudit.Receiver {
             Path directory,
             Options options,
             RestoredLedger.Opener opener,
-            Consumer<String> notes) {
+            Consumer<String> messages) {
         this.objects = objects;
         this.fileSystem = options.environment().fileSystem();
         this.target = new RestoreTarget(fileSystem, directory);
@@ -120,10 +127,10 @@ public final class BucketRestore implements BucketAudit.Receiver {
                 .withCheckpointAtClose(false)
                 .withAnchorPath(null);
         this.opener = opener;
-        this.notes = notes;
+        this.messages = messages;
     }
 
-    /** As {@code ContinuousBackup.restore}. */
+    /** Runs the restore. The resulting directory is read-only if it lacks blocks of the backup. */
     public RestoreResult run(CopyProgress progress) throws IOException {
         target.begin();
         if (isSalvage()) {
@@ -133,8 +140,8 @@ public final class BucketRestore implements BucketAudit.Receiver {
         try {
             result = restoreFrom(readProgress(), progress);
         } catch (BackupRefusedException e) {
-            boolean takesPart = isSalvage() || request.height() != null || request.time() != null;
-            if (!takesPart || !missingKeys.leaveBeginning()) {
+            boolean mayBePartial = isSalvage() || request.height() != null || request.time() != null;
+            if (!mayBePartial || !missingKeys.leaveBeginning()) {
                 throw missingKeys.advise(e);
             }
             missingKeys.skip();
@@ -149,7 +156,12 @@ public final class BucketRestore implements BucketAudit.Receiver {
         return result;
     }
 
-    /** @param steps how many an interrupted run has restored */
+    /**
+     * Attempts the restore until it has a result. If a resumed attempt finds corruption, the next one starts from step
+     * 0.
+     *
+     * @param steps the number of backup steps that an interrupted run has restored, or 0
+     */
     private RestoreResult restoreFrom(long steps, CopyProgress progress) throws IOException {
         RestoreResult result = null;
         for (long first = steps; result == null; first = 0) {
@@ -173,11 +185,14 @@ public final class BucketRestore implements BucketAudit.Receiver {
         return mode == RestoreRequest.Mode.SALVAGE;
     }
 
-    private Path place(int shard) {
+    private Path directoryOf(int shard) {
         return shard == 0 ? temporary : temporary.resolve("shards/" + shard);
     }
 
-    /** Returns null if it must be repeated with an earlier end. */
+    /**
+     * Restores the backup from the step {@code first} on. Returns null if the restore must be repeated with an earlier
+     * end.
+     */
     private @Nullable RestoreResult attempt(long first, CopyProgress progress) throws IOException {
         BucketAudit audit = new BucketAudit(objects, request.trusted(), isSalvage(), progress);
         Point proved = null;
@@ -185,22 +200,23 @@ public final class BucketRestore implements BucketAudit.Receiver {
             target.create();
             proved = audit.lastProved(this::canEnd);
             if (!audit.rotation().isEmpty()) {
-                notes.accept("the newest blocks are left out, because another key has signed them. That is a rotation"
-                        + " or a forgery. " + audit.rotation());
+                messages.accept(
+                        "the newest blocks are left out, because another key has signed them. That is a rotation"
+                                + " or a forgery. " + audit.rotation());
             }
             audit = audit.again();
         }
-        Point goal = proved != null ? proved : Objects.requireNonNull(audit.newest());
-        Point cut = cutAt(audit.catalog(), goal);
-        prepare(first, goal.shards().size());
+        Point targetPoint = proved != null ? proved : Objects.requireNonNull(audit.newest());
+        Point cut = cutAt(audit.catalog(), targetPoint);
+        prepare(first, targetPoint.shards().size());
         try (LossReport lost = new LossReport(fileSystem, temporary)) {
             losses = lost;
             ProtectionCarrier protections = new ProtectionCarrier(
                     request.laterProtections(), !request.trusted().isEmpty());
-            BucketReport report = copy(audit, first, goal, cut, lost, protections);
+            BucketReport report = copy(audit, first, targetPoint, cut, lost, protections);
             List<ShardState> states = new ArrayList<>();
             for (int shard = 0; shard < ledgers.size(); shard++) {
-                try (RestoredLedger ledger = opener.open(place(shard), options)) {
+                try (RestoredLedger ledger = opener.open(directoryOf(shard), options)) {
                     states.add(new ShardState(ledger.layout(), ledger.openParts(), ledger.writtenBreaks()));
                     protections.survey(ledger);
                 }
@@ -208,53 +224,58 @@ public final class BucketRestore implements BucketAudit.Receiver {
                     return null;
                 }
             }
-            List<CorruptionException> damage = new ArrayList<>(audit.damage());
-            damage.removeIf(missingKeys::explain);
-            if (mode != request.mode() && !damage.isEmpty()) {
-                throw damage.get(0); // Only a missing key was to be passed over.
+            List<CorruptionException> corruptions = new ArrayList<>(audit.damage());
+            corruptions.removeIf(missingKeys::explain);
+            if (mode != request.mode() && !corruptions.isEmpty()) {
+                throw corruptions.get(0); // Without a salvage request, only missing keys are tolerated.
             }
-            damage.addAll(BucketFiles.read(
+            corruptions.addAll(BucketFiles.read(
                     objects, report.ledgers(), Buckets.directory(options.environment(), temporary)::put));
-            damage.removeIf(missingKeys::explain);
-            damage.addAll(missingKeys.unopened());
-            for (CorruptionException object : damage) {
+            corruptions.removeIf(missingKeys::explain);
+            corruptions.addAll(missingKeys.unopened());
+            for (CorruptionException object : corruptions) {
                 lost.object(object);
             }
             return protect(lost.result(report, missingKeys.ids()), states, protections);
         }
     }
 
-    /** Writes to the ledgers only if they differ from the original ones anyway. */
+    /**
+     * Stores the recording gaps beside each ledger. If the restore has omitted blocks, also resolves decided
+     * transactions and applies the later protections. A complete ledger gets no new entries, because they would fork it
+     * from the original.
+     */
     private RestoreResult protect(RestoreResult result, List<ShardState> states, ProtectionCarrier protections)
             throws IOException {
         delete(PROGRESS);
         long now = options.environment().clock().micros();
-        BreakList noted = BucketBreakList.read(objects);
+        BreakList backupGaps = BucketBreakList.read(objects);
         for (int shard = 0; shard < states.size(); shard++) {
             if (result.isReadOnly()) {
-                try (RestoredLedger ledger = opener.open(place(shard), options)) {
+                try (RestoredLedger ledger = opener.open(directoryOf(shard), options)) {
                     endDecidedParts(ledger, states.get(shard));
                     protections.carryInto(ledger, now);
                 }
             }
             LedgerId id = result.report().ledgers().get(shard).ledgerId();
-            List<Break> thefts = protections.thefts(id);
+            List<Break> compromises = protections.thefts(id);
             End end = ledgers.get(shard).end();
-            List<Break> earlier = new ArrayList<>(thefts);
-            for (Break each : noted.of(shard)) {
+            List<Break> earlier = new ArrayList<>(compromises);
+            for (Break each : backupGaps.of(shard)) {
                 boolean written =
                         states.get(shard).breaks().stream().map(Break::key).anyMatch(each.key()::equals);
                 if (!written
                         && (each.kind() == Break.Kind.STOLEN_KEY
-                                ? protections.takesNotedTheft(each, notes)
+                                ? protections.takesNotedTheft(each, messages)
                                 : concerns(each, end))) {
                     earlier.add(each);
                 }
             }
-            target.recordBreak(place(shard), earlier, end, now);
-            if (!thefts.isEmpty()) {
-                // The ledger has forked anyway, and only an entry gets signed.
-                try (RestoredLedger ledger = opener.open(place(shard), options)) {
+            target.recordBreak(directoryOf(shard), earlier, end, now);
+            if (!compromises.isEmpty()) {
+                // Write the key compromises as entries now. The ledger has forked anyway, and a pending gap would not
+                // be signed.
+                try (RestoredLedger ledger = opener.open(directoryOf(shard), options)) {
                     ledger.writeBreaks();
                 }
             }
@@ -262,16 +283,23 @@ public final class BucketRestore implements BucketAudit.Receiver {
         return result.isReadOnly() ? result.with(protections.report()) : result;
     }
 
-    /** A loss follows its last block at once. Any other break belongs to the next block. */
+    /**
+     * Returns whether a recording gap lies within the restored blocks. A data loss directly follows its last block,
+     * whereas any other gap belongs to the next block.
+     */
     private static boolean concerns(Break earlier, End restored) {
         return earlier.kind().isLoss() ? earlier.blocks() <= restored.blocks() : earlier.blocks() < restored.blocks();
     }
 
-    /** A read of a locked key ends the part first if its home has decided. In a read-only database it could not. */
+    /**
+     * Resolves each prepared transaction part whose home shard has recorded an outcome. Normally a read of a locked key
+     * does that, but it cannot in a read-only database.
+     */
     private void endDecidedParts(RestoredLedger ledger, ShardState state) throws IOException {
         for (LedgerId id : state.parts().stream().map(OpenPart::home).distinct().toList()) {
-            Path place = place(Objects.requireNonNull(state.layout()).shardOf(id));
-            try (RestoredLedger home = opener.open(place, options.withReadOnly(true))) {
+            Path homeDirectory =
+                    directoryOf(Objects.requireNonNull(state.layout()).shardOf(id));
+            try (RestoredLedger home = opener.open(homeDirectory, options.withReadOnly(true))) {
                 for (OpenPart part : state.parts()) {
                     TransactionOutcome outcome = part.home().equals(id) ? home.outcome(part.transaction()) : null;
                     if (outcome != null) {
@@ -308,13 +336,13 @@ public final class BucketRestore implements BucketAudit.Receiver {
         DataDirectory locked = DataDirectory.open(fileSystem, temporary, false, true);
         try (locked) {
             for (int shard = 0; shard < shards; shard++) {
-                target.deleteIndex(place(shard));
+                target.deleteIndex(directoryOf(shard));
             }
         }
         savedSteps = first;
         resumable = isStrict();
         ledgers.clear();
-        listed.clear();
+        accountedFor.clear();
     }
 
     private void delete(String name) throws IOException {
@@ -329,21 +357,21 @@ public final class BucketRestore implements BucketAudit.Receiver {
     private BucketReport copy(
             BucketAudit audit,
             long first,
-            Point goal,
+            Point targetPoint,
             @Nullable Point cut,
             LossReport lost,
             ProtectionCarrier protections)
             throws IOException {
-        audit.aimAt(goal);
-        listed.addAll(goal.ends());
+        audit.aimAt(targetPoint);
+        accountedFor.addAll(targetPoint.ends());
         Closeable all = () -> close(0);
         try (all) {
-            for (int shard = 0; shard < goal.shards().size(); shard++) {
+            for (int shard = 0; shard < targetPoint.shards().size(); shard++) {
                 long last = cut != null
                         ? cut.ends().get(shard).blocks() - 1
                         : Objects.requireNonNullElse(request.height(), Long.MAX_VALUE);
                 ledgers.add(new LedgerRestoreWriter(
-                        place(shard),
+                        directoryOf(shard),
                         options,
                         last,
                         Objects.requireNonNullElse(request.time(), Long.MAX_VALUE),
@@ -357,21 +385,24 @@ public final class BucketRestore implements BucketAudit.Receiver {
                         BucketObjects.pointName(cut.number()), 0, 0, "expected " + cut.ends() + ", found " + ends);
             }
             if (!isStrict()) {
-                listRest(audit.newest(), lost);
+                reportLosses(audit.newest(), lost);
             }
-            Point signed = End.isWithin(goal.ends(), ends)
-                    ? goal
+            Point signed = End.isWithin(targetPoint.ends(), ends)
+                    ? targetPoint
                     : audit.catalog().newestPoint(early -> End.isWithin(early, ends));
             return finish(whole, signed, lost);
         }
     }
 
-    /** The older restore point at which shards end, or null. One ledger can end at any block. */
-    private @Nullable Point cutAt(PackCatalog catalog, Point goal) throws IOException {
+    /**
+     * Returns the restore point at which a point-in-time recovery of shards ends. Returns null if no time is requested,
+     * or if there is only one ledger, which can end at any block.
+     */
+    private @Nullable Point cutAt(PackCatalog catalog, Point targetPoint) throws IOException {
         Long height = request.height();
         Long time = request.time();
-        if (goal.shards().size() == 1) {
-            long last = goal.ends().get(0).blocks() - 1;
+        if (targetPoint.shards().size() == 1) {
+            long last = targetPoint.ends().get(0).blocks() - 1;
             if (height != null && (height < 0 || height > last)) {
                 throw new IllegalArgumentException(objects.url() + " has no block " + height
                         + (missingKeys.ids().isEmpty() ? "" : " that this backup key opens")
@@ -385,8 +416,8 @@ public final class BucketRestore implements BucketAudit.Receiver {
         if (time == null) {
             return null;
         }
-        Point cut =
-                catalog.newestPoint(ends -> End.time(ends) <= time && End.isWithin(ends, goal.ends()) && canEnd(ends));
+        Point cut = catalog.newestPoint(
+                ends -> End.time(ends) <= time && End.isWithin(ends, targetPoint.ends()) && canEnd(ends));
         if (cut == null) {
             throw new IllegalArgumentException(objects.url() + " has no restore point before " + TimeText.of(time));
         }
@@ -399,15 +430,15 @@ public final class BucketRestore implements BucketAudit.Receiver {
         try {
             ledgers.get(shard).take(block, values);
         } catch (CorruptionException e) {
-            // The audit would take it for damage of the backup, and read on.
-            throw new IOException("cannot write to " + place(shard) + ": " + e.getMessage(), e);
+            // Change the exception's type, or the audit would treat it as corruption in the backup and continue.
+            throw new IOException("cannot write to " + directoryOf(shard) + ": " + e.getMessage(), e);
         }
     }
 
     @Override
     public void takeUnproved(int shard, LedgerBlock block) throws IOException {
         resumable = false;
-        if (isStrict() || block.header().height() < listed.get(shard).blocks()) {
+        if (isStrict() || block.header().height() < accountedFor.get(shard).blocks()) {
             return;
         }
         block.checkEntriesRoot();
@@ -415,22 +446,25 @@ public final class BucketRestore implements BucketAudit.Receiver {
         LossReport lost = Objects.requireNonNull(losses);
         lost.blocks(
                 shard,
-                listed.get(shard),
+                accountedFor.get(shard),
                 block.header().height(),
                 block.header().firstSequence());
         ledgers.get(shard).takeUnproved(shard, block, lost);
-        listed.set(shard, End.after(block));
+        accountedFor.set(shard, End.after(block));
     }
 
-    /** Lists the lost blocks at the end, and the lost values. */
-    private void listRest(@Nullable Point newest, LossReport lost) throws IOException {
+    /**
+     * Reports the blocks that are lost at the end of each ledger, and the lost values, for which it appends erasure
+     * entries.
+     */
+    private void reportLosses(@Nullable Point newest, LossReport lost) throws IOException {
         for (int shard = 0; shard < ledgers.size(); shard++) {
             End last = newest == null || newest.shards().size() != ledgers.size()
                     ? End.NONE
                     : newest.ends().get(shard);
-            if (last.blocks() > listed.get(shard).blocks()) {
-                lost.blocks(shard, listed.get(shard), last.blocks(), last.entries());
-                listed.set(shard, last);
+            if (last.blocks() > accountedFor.get(shard).blocks()) {
+                lost.blocks(shard, accountedFor.get(shard), last.blocks(), last.entries());
+                accountedFor.set(shard, last);
             }
             ledgers.get(shard).explainMissing(shard, request.trusted().isEmpty(), lost);
         }
@@ -457,7 +491,7 @@ public final class BucketRestore implements BucketAudit.Receiver {
         return objects.url() + "\n" + request.mode() + " " + request.height() + " " + request.time() + "\n";
     }
 
-    /** How many steps an interrupted run with the same request has restored. */
+    /** Returns how many backup steps an interrupted run with the same request has restored, or 0 if there was none. */
     private long readProgress() throws IOException {
         byte[] file = Buckets.directory(options.environment(), temporary).get(PROGRESS, LENGTH_MAX);
         String text = file == null ? "" : new String(file, UTF_8);
@@ -486,7 +520,7 @@ public final class BucketRestore implements BucketAudit.Receiver {
             reports.add(ledger.finish(
                     proved, signed == null ? null : signed.shards().get(shard).checkpoint()));
             time = Math.max(time, ledger.end().time());
-            leftOut += Math.max(proved.blocks(), listed.get(shard).blocks())
+            leftOut += Math.max(proved.blocks(), accountedFor.get(shard).blocks())
                     - ledger.end().blocks();
             erasedLater += ledger.erasedLater().size();
         }
@@ -494,7 +528,11 @@ public final class BucketRestore implements BucketAudit.Receiver {
                 reports, time, whole.bytes(), leftOut, erasedLater, whole.unfinished(), whole.erasedKept(), 0);
     }
 
-    /** Returns false if an open transaction has lost a value, and an earlier end may be taken. */
+    /**
+     * Checks that a restored ledger is the expected shard. Returns false if one of its prepared transactions lacks a
+     * value, so that the restore must be repeated with an earlier end. Throws instead if the request does not allow an
+     * earlier end.
+     */
     private boolean check(ShardState opened, int shard, List<RestoreReport> all) throws BackupRefusedException {
         ShardLayout layout = opened.layout();
         boolean fits = layout == null
@@ -514,7 +552,7 @@ public final class BucketRestore implements BucketAudit.Receiver {
                             "at that block a transaction was open in shard " + shard
                                     + ", and one of its values was erased later, so it could not end. Restore to an earlier one");
                 }
-                notes.accept("the restore ends before a transaction that was open in shard " + shard
+                messages.accept("the restore ends before a transaction that was open in shard " + shard
                         + ", because one of its values is erased or lost");
                 entriesMax.put(shard, part.sequence());
                 return false;

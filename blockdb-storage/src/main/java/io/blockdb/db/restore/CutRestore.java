@@ -23,10 +23,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates the data directory of a server from a backup of all shards. {@link BackupRestore} copies and proves each
- * ledger up to the cut. The files move into place when it has all of them.
+ * Creates a server's data directory from a snapshot backup of all shards. {@link BackupRestore} copies and verifies
+ * each ledger up to the backup's cross-shard snapshot. The files are moved into the target once all shards are
+ * verified.
  *
- * <p>Threading: one thread.
+ * <p>Not thread-safe.
  */
 public final class CutRestore {
     private final Path backup;
@@ -46,21 +47,24 @@ public final class CutRestore {
             CopyProgress progress) {
         this.backup = backup;
         this.target = target;
-        this.options = options.withAnchorPath(null); // One file cannot be the anchor of several ledgers.
+        this.options = options.withAnchorPath(null); // The ledgers cannot share one file for their newest checkpoints.
         this.fileSystem = options.environment().fileSystem();
         this.trusted = trusted;
         this.opener = opener;
         this.progress = progress;
     }
 
-    /** As {@code Restore.hasShards}. */
+    /** Returns whether a directory is a snapshot backup of shards, whether finished or not. */
     public static boolean hasShards(FileSystem fileSystem, Path backup) throws IOException {
         return fileSystem.exists(backup)
                 && fileSystem.isDirectory(backup)
                 && !Collections.disjoint(fileSystem.list(backup), List.of(BackupFormat.CUT_NAME, ShardCopy.name(0)));
     }
 
-    /** As {@code Restore.restoreShards}. */
+    /**
+     * Restores all shards, and returns a report for each. Shard 0 goes into the target directory, and shard N into its
+     * subdirectory {@code shards/N}.
+     */
     public List<RestoreReport> run(Consumer<String> warnings) throws IOException {
         List<BackupFormat.Shard> shards = describe();
         List<BackupRestore> restores = new ArrayList<>();
@@ -87,7 +91,7 @@ public final class CutRestore {
             } catch (NoDatabaseException e) {
                 throw new BackupRefusedException(backup + " has lost the ledger of " + ShardCopy.name(shard), e);
             }
-            requirePlace(restores.get(shard).layout(), shards, shard);
+            requireShardNumber(restores.get(shard).layout(), shards, shard);
             if (shard > 0) {
                 fileSystem.delete(to.resolve(BackupFormat.PART_NAME));
                 fileSystem.syncDirectory(to);
@@ -97,7 +101,10 @@ public final class CutRestore {
         return reports;
     }
 
-    /** Blocks after the cut may hold a part of a transaction, so they are never restored. */
+    /**
+     * Warns if a shard's copy has blocks after the cross-shard snapshot. They are never restored, because they may
+     * contain only a part of a transaction.
+     */
     private void warnOfLaterBlocks(DataDirectory shard, long restored, Consumer<String> warnings) throws IOException {
         if (new CopyTail(shard, options).end().blocks() > restored) {
             warnings.accept("the blocks of " + shard.root() + " from height " + restored + " on are left out. They are"
@@ -117,7 +124,7 @@ public final class CutRestore {
         }
     }
 
-    private void requirePlace(@Nullable ShardLayout layout, List<BackupFormat.Shard> shards, int shard)
+    private void requireShardNumber(@Nullable ShardLayout layout, List<BackupFormat.Shard> shards, int shard)
             throws BackupRefusedException {
         LedgerId id = shards.get(shard).ledger().ledgerId();
         if (layout == null
@@ -145,7 +152,10 @@ public final class CutRestore {
                 backup, target, options, verifier, opener, (done, total) -> progress.done(before + done, all));
     }
 
-    /** Each byte is copied, and then proved. */
+    /**
+     * Returns the work of restoring some shards, in bytes, for progress reports. Each byte counts twice, because it is
+     * copied and then verified.
+     */
     private static long work(List<BackupFormat.Shard> shards) {
         return 2
                 * shards.stream()

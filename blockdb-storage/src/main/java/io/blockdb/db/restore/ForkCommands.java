@@ -23,13 +23,14 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The commands that repeat the protections of a history that is given up. Nothing can carry them over as a restore
- * does, because the other history serves on other machines, and takes changes only from its admins.
+ * Generates the CLI commands that repeat the protections of an abandoned fork, such as legal holds, erasures and
+ * revocations, in the surviving history. They cannot be applied automatically as in a restore, because the surviving
+ * history runs on other machines, and accepts changes only from its admins.
  *
- * <p>A command has no text that a shell could interpret.
+ * <p>The commands contain no stored data that a shell could interpret.
  */
 public final class ForkCommands {
-    /** The tables that one command changes in every shard. */
+    /** The system tables that one command changes in every shard, so that only one shard's entries need commands. */
     public static final Set<TableName> FOR_ALL_SHARDS =
             Set.of(SystemTables.HOLDS, SystemTables.RETENTION, SystemTables.KEYS);
 
@@ -40,7 +41,7 @@ public final class ForkCommands {
     private final CommonPast past;
     private final long commonEntries;
 
-    /** What both histories have. */
+    /** Reads the state that both histories share, as of the fork. It returns null for a missing key. */
     @FunctionalInterface
     public interface CommonPast {
         byte @Nullable [] get(TableName table, byte[] key) throws IOException;
@@ -52,9 +53,9 @@ public final class ForkCommands {
     }
 
     /**
-     * The commands for an entry of a system table after the fork.
+     * Returns the commands that repeat a system table entry written after the fork, or an empty list if none is needed.
      *
-     * @param value null for a credential
+     * @param value the entry's value, or null for a credential
      */
     public List<String> of(TableName table, byte[] key, byte @Nullable [] value) throws IOException {
         if (value == null) {
@@ -66,17 +67,20 @@ public final class ForkCommands {
         } else if (table.equals(SystemTables.ERASURES)) {
             return erasure(SystemTables.erasedSequence(key, 0, key.length), SystemTables.parse(value));
         } else if (table.equals(SystemTables.PRINCIPALS)) {
-            return rights(key, value);
+            return revocations(key, value);
         } else if (table.equals(SystemTables.KEYS) && past.get(table, key) != null) {
             String member = KeysTable.parse(value).node().replaceAll("[^\\w.-]", "_");
             return List.of("blockdb-cli --url URL_OF_" + member + " key rotate");
         } else if (table.equals(SystemTables.BREAKS)) {
-            return theft(Break.parse(value, ""));
+            return keyCompromise(Break.parse(value, ""));
         }
         return List.of();
     }
 
-    /** A release is listed too, because a later erasure may need it. */
+    /**
+     * Returns the command that places or releases a legal hold. Releases are repeated too, because a later erasure may
+     * depend on one.
+     */
     private static String hold(HoldsTable.Entry hold) {
         if (!hold.active()) {
             return SERVER + "hold release " + hold.name() + REASON;
@@ -113,7 +117,7 @@ public final class ForkCommands {
                 : List.of(SERVER + "auth set-password " + id);
     }
 
-    private List<String> rights(byte[] key, byte[] value) throws IOException {
+    private List<String> revocations(byte[] key, byte[] value) throws IOException {
         byte[] common = past.get(SystemTables.PRINCIPALS, key);
         if (common == null) {
             return List.of();
@@ -131,7 +135,7 @@ public final class ForkCommands {
                 .toList();
     }
 
-    private List<String> theft(Break event) throws IOException {
+    private List<String> keyCompromise(Break event) throws IOException {
         return event.kind() == Break.Kind.STOLEN_KEY
                         && past.get(SystemTables.KEYS, event.subject().getBytes(UTF_8)) != null
                 ? List.of(SERVER + "key list --stolen " + event.subject())

@@ -34,31 +34,35 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The strictest state that the blocks after the end of a restore have given to each hold, table, principal and key.
- * What they loosen counts for nothing, because that may be the damage which the restore undoes.
+ * Collects the protections in the blocks that a restore omits: the strictest state that they give each legal hold,
+ * retention period, principal and key. Relaxations are ignored, because they may be the incident that the restore
+ * undoes.
  *
- * <p>Threading: one thread. Memory grows with the number of tables, keys, and restored principals and tokens, but not
- * with the number of their changes.
+ * <p>Not thread-safe. Memory grows with the number of tables, keys, and restored principals and tokens, but not with
+ * the number of changes to them.
  */
 final class LaterProtections {
-    /** What each system table can tighten. A test demands a row for every one. */
+    /**
+     * For each system table, the function that collects the protections in its entries. A test requires a row for every
+     * system table.
+     */
     static final Map<TableName, Reader> READERS = Map.ofEntries(
             Map.entry(SystemTables.HOLDS, LaterProtections::hold),
             Map.entry(SystemTables.RETENTION, LaterProtections::periods),
             Map.entry(SystemTables.PRINCIPALS, LaterProtections::principalOrToken),
             Map.entry(SystemTables.CREDENTIALS, LaterProtections::credential),
             Map.entry(SystemTables.KEYS, LaterProtections::key),
-            Map.entry(SystemTables.BREAKS, LaterProtections::theft),
-            // There may be millions, so LedgerRestoreWriter repeats them while they pass.
+            Map.entry(SystemTables.BREAKS, LaterProtections::keyCompromise),
+            // There may be millions of erasures, so LedgerRestoreWriter repeats them as the blocks stream past.
             Map.entry(SystemTables.ERASURES, Reader.NOTHING),
-            // A carried entry raises the level as far as it needs.
+            // Applying a protection raises the feature version as far as necessary.
             Map.entry(SystemTables.FORMAT, Reader.NOTHING),
-            // These say how records are written and found. They go back together with the records.
+            // These tables define how records are written and indexed, so they are rolled back with the records.
             Map.entry(SystemTables.TABLES, Reader.NOTHING),
             Map.entry(SystemTables.RULES, Reader.NOTHING),
             Map.entry(SystemTables.INDEXES, Reader.NOTHING),
             Map.entry(SystemTables.SHARDS, Reader.NOTHING),
-            // These describe entries that the restored ledger lacks.
+            // These tables describe entries that the restored ledger lacks.
             Map.entry(SystemTables.STATE, Reader.NOTHING),
             Map.entry(SystemTables.TOTALS, Reader.NOTHING),
             Map.entry(SystemTables.SWEEPS, Reader.NOTHING),
@@ -66,53 +70,68 @@ final class LaterProtections {
             Map.entry(SystemTables.TRANSACTIONS, Reader.NOTHING),
             Map.entry(SystemTables.PARTS, Reader.NOTHING));
 
-    /** The holds that were placed, and not released since. */
+    /** The legal holds that the omitted blocks place, and do not release. */
     final Map<HoldId, Change<Operation.PlaceHold>> standingHolds = new LinkedHashMap<>();
 
-    /** The holds that were released, each with its placing if that was later too. No more than can stand. */
+    /**
+     * The legal holds that the omitted blocks release. The value is the hold's placement if that is also in those
+     * blocks, and otherwise null. Bounded by the maximum number of active holds.
+     */
     final Map<HoldId, @Nullable Change<Operation.PlaceHold>> releasedHolds = new LinkedHashMap<>();
 
     final Map<TableName, Change<RetentionRule>> periods = new TreeMap<>();
 
-    /** The newest periods of each table, which may be shorter. They are only listed. */
+    /**
+     * Each table's newest retention periods, which may be shorter than those in {@link #periods}. They are only
+     * reported, never applied.
+     */
     final Map<TableName, Change<RetentionRule>> lastPeriods = new TreeMap<>();
 
-    /** By id, with the grants that each has had all the time. */
+    /** The changed principals, by id, each with only the grants that it has kept throughout the omitted blocks. */
     final Map<String, Change<Principal>> principals = new TreeMap<>();
 
     final Map<String, Change<ApiToken>> revokedTokens = new TreeMap<>();
 
-    /** By the id of the principal. The new password stays out, because an intruder may have set it. */
+    /**
+     * The first password change of each principal, by the principal's id. The new password is not kept, because an
+     * intruder may have set it.
+     */
     final Map<String, Source> replacedPasswords = new TreeMap<>();
 
-    /** The newest entry of each key, in the order of their first ones. */
+    /** The newest entry for each public key, in the order in which the keys first appear. */
     final Map<VerifierKey, Change<KeysTable.Entry>> keys = new LinkedHashMap<>();
 
-    /** By the id of the stolen key, with its earliest end. */
+    /** The reported key compromises, by key id. Of several reports for a key, the one with the earliest end is kept. */
     final Map<String, Change<Break>> thefts = new TreeMap<>();
 
-    /** Whether {@link #releasedHolds} had no room for a hold that was placed later. */
+    /** Whether {@link #releasedHolds} was full, and dropped a hold that the omitted blocks both place and release. */
     boolean omitsHolds;
 
-    /** The first system table with an entry that this release does not understand, or null. */
+    /** The first system table found with an entry that this release cannot parse, or null if there is none. */
     @Nullable
     TableName unreadable;
 
     private final Set<String> restored;
 
-    /** Where an entry was written, by whom, and when. */
+    /** The origin of an entry: its ledger, its author, and its block's timestamp in microseconds since the epoch. */
     record Source(LedgerId ledger, String author, long time) {
-        /** The end of a sentence, by which the operator can tell the change of an intruder. */
+        /**
+         * Formats the time and author as a suffix for a message, so that the operator can recognise an intruder's
+         * change.
+         */
         String text(Map<String, String> names) {
             return " (" + TimeText.of(time) + (author.isEmpty() ? "" : ", by " + names.getOrDefault(author, author))
                     + ")";
         }
     }
 
-    /** A state, and the last entry that has tightened it. */
+    /** The state of a protection, and the origin of the last entry that made it stricter. */
     record Change<T>(T state, Source source) {}
 
-    /** After a release, the name of a hold can be used for other keys. */
+    /**
+     * Identifies a legal hold by its name and the keys that it covers, because a released hold's name can be reused for
+     * other keys.
+     */
     record HoldId(String name, TableName table, String prefix) {
         static HoldId of(String name, TableName table, byte[] prefix) {
             return new HoldId(name, table, HexFormat.of().formatHex(prefix));
@@ -123,16 +142,27 @@ final class LaterProtections {
     interface Reader {
         Reader NOTHING = (into, key, value, source) -> {};
 
-        /** @param value empty if it is erasable */
+        /**
+         * Collects the protection in one entry of a system table.
+         *
+         * @param value the entry's value; empty if it is erasable
+         */
         void read(LaterProtections into, byte[] key, byte[] value, Source source) throws CorruptionException;
     }
 
-    /** @param restored the keys of the principals, tokens and passwords that the restored blocks have in use */
+    /**
+     * Creates an empty collection.
+     *
+     * @param restored the record keys of the principals, tokens and passwords that are active in the restored blocks
+     */
     LaterProtections(Set<String> restored) {
         this.restored = restored;
     }
 
-    /** Takes a block of any shard. All shards get the same holds and periods, even if only one has recorded them. */
+    /**
+     * Collects the protections in an omitted block of any shard. All shards will get the same legal holds and retention
+     * periods, even if only one has recorded them.
+     */
     void add(LedgerBlock block) throws CorruptionException {
         for (int i = 0; i < block.entryCount(); i++) {
             EntryLeaf leaf = block.leaf(i);
@@ -159,7 +189,7 @@ final class LaterProtections {
                             block.header().timestamp()));
             return true;
         } catch (CorruptionException | IllegalArgumentException malformed) {
-            return false; // A forged entry must not prevent the restore of the blocks before it.
+            return false; // A malformed entry may be forged, and must not prevent restoring the blocks before it.
         }
     }
 
@@ -167,9 +197,9 @@ final class LaterProtections {
         HoldsTable.Entry hold = HoldsTable.parse(key, value);
         HoldId id = HoldId.of(hold.name(), hold.table(), hold.prefix());
         if (hold.active()) {
-            Operation.PlaceHold place =
+            Operation.PlaceHold placement =
                     new Operation.PlaceHold(hold.name(), hold.table(), hold.prefix(), hold.reason());
-            standingHolds.put(id, new Change<>(place, source));
+            standingHolds.put(id, new Change<>(placement, source));
             releasedHolds.remove(id);
             return;
         }
@@ -200,7 +230,7 @@ final class LaterProtections {
                     new Change<>(PrincipalsTable.principal(key, value), source),
                     (old, next) -> tightened(old, intersection(old.state(), next.state()), source));
         } else {
-            // The second entry of a token can only revoke it.
+            // A later entry for a restored token can only be its revocation.
             revokedTokens.put(id, new Change<>(PrincipalsTable.token(key, value), source));
         }
     }
@@ -217,14 +247,17 @@ final class LaterProtections {
         keys.put(entry.key(), new Change<>(entry, source));
     }
 
-    /** The other breaks tighten nothing. A restore takes those that concern its blocks from the note of the backup. */
-    private void theft(byte[] unusedKey, byte[] value, Source source) throws CorruptionException {
-        Break theft = Break.parse(value, SystemTables.RESTORE_AUTHOR);
-        if (theft.kind() == Break.Kind.STOLEN_KEY) {
+    /**
+     * Collects a recording gap if it reports a key compromise. Other gaps are not protections: a restore takes those
+     * within its blocks from the backup's list of gaps.
+     */
+    private void keyCompromise(byte[] unusedKey, byte[] value, Source source) throws CorruptionException {
+        Break gap = Break.parse(value, SystemTables.RESTORE_AUTHOR);
+        if (gap.kind() == Break.Kind.STOLEN_KEY) {
             thefts.merge(
-                    theft.subject(),
-                    new Change<>(theft, source),
-                    (old, next) -> theft.blocks() < old.state().blocks() ? next : old);
+                    gap.subject(),
+                    new Change<>(gap, source),
+                    (old, next) -> gap.blocks() < old.state().blocks() ? next : old);
         }
     }
 
@@ -232,7 +265,10 @@ final class LaterProtections {
         return state.equals(old.state()) ? old : new Change<>(state, source);
     }
 
-    /** The longer of each period. Never to erase is the longest. */
+    /**
+     * Returns a retention rule with the longer of each period. An erase-after period of zero means never, and so is the
+     * longest.
+     */
     static RetentionRule longer(RetentionRule a, RetentionRule b) {
         List<Duration> eraseAfter = List.of(a.eraseAfter(), b.eraseAfter());
         return new RetentionRule(
@@ -240,7 +276,10 @@ final class LaterProtections {
                 eraseAfter.contains(Duration.ZERO) ? Duration.ZERO : Collections.max(eraseAfter));
     }
 
-    /** A principal with what both of its states allow. An admin who has become a reader stays a reader. */
+    /**
+     * Returns the principal with only the permissions that both of its states allow. For example, an admin who has
+     * become a reader stays a reader.
+     */
     static Principal intersection(Principal a, Principal b) {
         if (!a.active() || !b.active()) {
             return a.removed();

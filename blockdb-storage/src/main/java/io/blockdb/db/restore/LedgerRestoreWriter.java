@@ -45,14 +45,14 @@ import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes one ledger of a backup into a new data directory, up to a height and a time. Of later blocks it takes only the
- * erasures of values that it has. They form new blocks, because a ledger must explain each missing value. A
- * {@link ProtectionCarrier} sees all blocks.
+ * Writes one ledger of a backup into a new data directory, up to a given height and time. From later blocks it takes
+ * only the erasures of restored values. It appends them as new blocks, because a ledger must have an erasure entry for
+ * each missing value. It also passes all blocks to a {@link ProtectionCarrier}.
  *
- * <p>Threading: one thread.
+ * <p>Not thread-safe.
  */
 final class LedgerRestoreWriter implements Closeable {
-    /** The reasons of the erasures that a restore adds. */
+    /** The reason recorded in an erasure entry that the restore adds for a value that the backup has lost. */
     private static final String LOST = "lost";
 
     private static final String UNPROVED = "erased in a block that was not restored";
@@ -74,7 +74,10 @@ final class LedgerRestoreWriter implements Closeable {
     private long erased;
     private long lostValues;
 
-    /** When the last unproved erasure was written. With an earlier time, its repetition could break a period. */
+    /**
+     * The latest timestamp of an erasure in an unverified block, in microseconds since the epoch. The repeated erasures
+     * get this time, because an earlier one could violate a retention period.
+     */
     private long unprovedTime;
 
     LedgerRestoreWriter(Path root, Options options, long lastHeight, long lastTime, ProtectionCarrier protections)
@@ -100,7 +103,10 @@ final class LedgerRestoreWriter implements Closeable {
         this.thinner = new CopyThinner(ledger, new SegmentThinner(ledger, options, new SoleOwner(ledger)), options);
     }
 
-    /** Nobody else uses the ledger, and no value is overwritten before it is closed. */
+    /**
+     * Lets space reclamation run on the ledger being restored. It needs no coordination, because nothing else uses the
+     * ledger, and no value is overwritten before the ledger is closed.
+     */
     private static final class SoleOwner implements SegmentThinner.Owner {
         private final Ledger ledger;
         private boolean undecided;
@@ -133,7 +139,7 @@ final class LedgerRestoreWriter implements Closeable {
 
         @Override
         public void progress() {
-            // A restore counts the bytes of the backup.
+            // Nothing to report: a restore measures its progress by what it reads from the backup.
         }
     }
 
@@ -141,7 +147,10 @@ final class LedgerRestoreWriter implements Closeable {
         return header.height() <= lastHeight && header.timestamp() <= lastTime;
     }
 
-    /** Lets an audit check the blocks that an interrupted restore has written, and goes on after them. */
+    /**
+     * Passes the blocks that an interrupted restore has written to the audit for verification, and continues after
+     * them.
+     */
     void resume(BucketAudit audit, int shard) throws IOException {
         if (ledger.head() == null) {
             return;
@@ -151,38 +160,41 @@ final class LedgerRestoreWriter implements Closeable {
                 Values values = new Values(block.header().firstSequence());
                 for (int i = 0; i < block.entryCount(); i++) {
                     if (!wants(block.header())) {
-                        noteLater(BucketErasures.erasedBy(block.leaf(i)));
-                        noteHold(block, i, block.leaf(i));
+                        recordLaterErasure(BucketErasures.erasedBy(block.leaf(i)));
+                        recordHold(block, i, block.leaf(i));
                     } else if (block.saltLength(i) > 0 && !block.value(i).isErased()) {
                         values.present().put(values.first() + i, block.value(i));
                     }
                 }
                 if (wants(block.header())) {
                     audit.replay(shard, block, values);
-                    note(block, values);
+                    recordRestored(block, values);
                 }
             }
         }
     }
 
-    private void note(LedgerBlock block, Values values) throws IOException {
+    private void recordRestored(LedgerBlock block, Values values) throws IOException {
         erased += erasures.add(List.of(block), values);
         end = End.after(block);
         for (int i = 0; i < block.entryCount(); i++) {
             EntryLeaf leaf = block.leaf(i);
-            noteHold(block, i, leaf);
+            recordHold(block, i, leaf);
             protections.takeRestored(block, i, leaf);
         }
     }
 
-    private void noteHold(LedgerBlock block, int index, EntryLeaf leaf) throws CorruptionException {
+    private void recordHold(LedgerBlock block, int index, EntryLeaf leaf) throws CorruptionException {
         if (leaf.isOf(SystemTables.HOLDS)) {
             holds.note(HoldsTable.parse(leaf.key(), block.value(index).value()), !wants(block.header()));
         }
     }
 
-    /** Returns whether the ledger has the erased value, and no erasure for it yet. */
-    private boolean noteLater(long target) {
+    /**
+     * Records that an omitted block erases the entry with the sequence {@code target}. Returns whether that erasure
+     * must be repeated, because the entry is restored and this is the first such erasure.
+     */
+    private boolean recordLaterErasure(long target) {
         if (target < 0 || target >= end.entries()) {
             return false;
         }
@@ -197,14 +209,14 @@ final class LedgerRestoreWriter implements Closeable {
         for (int i = 0; i < block.entryCount(); i++) {
             if (wanted) {
                 entries.add(entry(block.leafBytes(i), BucketLedgerVerifier.valueOf(block, i, values)));
-            } else if (noteLater(BucketErasures.erasedBy(block.leaf(i)))) {
+            } else if (recordLaterErasure(BucketErasures.erasedBy(block.leaf(i)))) {
                 entries.add(entry(block.leafAlone(i), block.value(i)));
             }
         }
         if (wanted) {
             thinner.makeRoom();
             thinner.appended(ledger.append(header, entries, block.position()).place(), entries);
-            note(block, values);
+            recordRestored(block, values);
         } else if (end.blocks() == 0) {
             throw new IllegalArgumentException("the ledger began after that time, so there is nothing to restore");
         } else {
@@ -213,7 +225,10 @@ final class LedgerRestoreWriter implements Closeable {
         }
     }
 
-    /** Takes the wanted blocks of a copy, and lists the entries of the others. */
+    /**
+     * Restores the requested blocks from the ledger of a snapshot backup, and reports the entries of the other blocks
+     * as lost.
+     */
     void takeAll(Ledger copy, LossReport losses, LongConsumer progress) throws IOException {
         try (LedgerCursor cursor = copy.blocksFrom(Ledger.GENESIS)) {
             for (LedgerBlock block; (block = cursor.next()) != null; ) {
@@ -225,15 +240,18 @@ final class LedgerRestoreWriter implements Closeable {
                 progress.accept(block.frameLength());
             }
         }
-        CorruptionException damage = copy.damage();
-        if (damage != null) {
-            throw damage;
+        CorruptionException corruption = copy.damage();
+        if (corruption != null) {
+            throw corruption;
         }
         explainMissing(0, false, losses);
         complete();
     }
 
-    /** A value may have been half overwritten when it was copied. */
+    /**
+     * Returns a block's intact erasable values. A corrupt one counts as missing, because an erasure may have been
+     * overwriting it when the backup copied it.
+     */
     private static Values intactValues(LedgerBlock block) throws IOException {
         Values values = new Values(block.header().firstSequence());
         for (int i = 0; i < block.entryCount(); i++) {
@@ -246,7 +264,7 @@ final class LedgerRestoreWriter implements Closeable {
         return values;
     }
 
-    /** Lists the entries of an unproved block, and notes its erasures. */
+    /** Reports the entries of an unverified block as lost, and records its erasures and protections. */
     void takeUnproved(int shard, LedgerBlock block, LossReport losses) throws IOException {
         for (int i = 0; i < block.entryCount(); i++) {
             losses.entry(shard, block, i);
@@ -261,11 +279,12 @@ final class LedgerRestoreWriter implements Closeable {
     }
 
     /**
-     * Appends an erasure for each missing value that has none, and reports those that no block has erased.
+     * Appends an erasure entry for each missing value that has none. Reports the value as lost unless an unverified
+     * block erases it.
      *
-     * @param obey whether an unproved erasure also removes a value that the backup still has
+     * @param honourUnverified whether an erasure in an unverified block also removes a value that the backup still has
      */
-    void explainMissing(int shard, boolean obey, LossReport losses) throws IOException {
+    void explainMissing(int shard, boolean honourUnverified, LossReport losses) throws IOException {
         SequenceSet missing = erasures.unexplained();
         LongUnaryOperator next = from -> Math.min(missing.next(from), erasedUnproved.next(from));
         ledger.sync();
@@ -280,7 +299,7 @@ final class LedgerRestoreWriter implements Closeable {
             boolean present = leaf.saltLength() > 0
                     && !block.value(index).isErased()
                     && !erasures.kept().contains(sequence);
-            if (present && !obey) {
+            if (present && !honourUnverified) {
                 protections.ignoreErasure();
             } else if ((present || missing.contains(sequence)) && erasedLater.add(sequence)) {
                 boolean lost = !erasedUnproved.contains(sequence);
@@ -307,7 +326,10 @@ final class LedgerRestoreWriter implements Closeable {
         return entry.encode(SystemTables.RESTORE_AUTHOR.getBytes(StandardCharsets.UTF_8), false);
     }
 
-    /** Follows the last erasure. */
+    /**
+     * Reinstates the legal holds that were lifted for the repeated erasures, and syncs the ledger. Call it after the
+     * last erasure.
+     */
     private void complete() throws IOException {
         append(holds.placeAgain().stream().map(LedgerRestoreWriter::own).toList(), 0);
         ledger.sync();
@@ -348,20 +370,21 @@ final class LedgerRestoreWriter implements Closeable {
         ledger.append(header, entries, head.position());
     }
 
-    /** The end of the blocks that are those of the backup. */
+    /** Returns the end of the blocks taken from the backup, excluding those that the restore has added. */
     End end() {
         return end;
     }
 
-    /** Sequences of the values that the added blocks erase. */
+    /** Returns the sequences of the values for which the restore has added erasure entries. */
     SequenceSet erasedLater() {
         return erasedLater;
     }
 
     /**
-     * Completes the ledger, and stores a checkpoint of its first blocks.
+     * Completes the ledger, checks and stores its checkpoint, and returns its report.
      *
-     * @param whole what was proved of the ledger in the backup
+     * @param whole the result of verifying this ledger in the backup, which may have more blocks
+     * @param checkpoint a checkpoint of a prefix of the restored blocks, or null if there is none
      */
     RestoreReport finish(RestoreReport whole, @Nullable Checkpoint checkpoint) throws IOException {
         complete();
@@ -374,7 +397,8 @@ final class LedgerRestoreWriter implements Closeable {
             }
             writeAnchor(AnchorFormat.signed(checkpoint));
         } else if (whole.checkpointSize() > end.blocks()) {
-            // The backup has only later checkpoints. Without an anchor, the ledger would refuse to sign after its fork.
+            // The backup has only later checkpoints. Without the file keys/ANCHOR, the restored ledger would reject
+            // signing after its fork.
             writeAnchor(AnchorFormat.nothingSigned(whole.keys().get(0).origin()));
         }
         return new RestoreReport(

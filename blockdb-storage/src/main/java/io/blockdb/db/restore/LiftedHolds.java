@@ -14,51 +14,55 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Releases holds for a moment, so that a restore can repeat erasures. No erasure may follow a hold that covers it,
- * although the original has released that hold in a block that is left out. So the restore releases it, and places it
- * again after the last erasure.
+ * Temporarily releases legal holds, so that a restore can repeat later erasures. A ledger must not erase a value under
+ * an active hold, and the original's release of that hold is in an omitted block. The restore therefore releases the
+ * hold itself, and places it again after the last erasure.
  *
- * <p>Threading: one thread.
+ * <p>Not thread-safe.
  */
 final class LiftedHolds {
     private static final String REASON =
             "a restore records values that are gone already, and then places this hold again";
 
-    private final Map<String, HoldsTable.Entry> standing = new TreeMap<>();
+    private final Map<String, HoldsTable.Entry> active = new TreeMap<>();
     private final Map<String, HoldsTable.Entry> lifted = new TreeMap<>();
 
     /**
-     * Takes an entry of {@code _holds} that the ledger has.
+     * Records an entry of {@code _holds} in the restored ledger.
      *
-     * @param added whether an interrupted run of this restore has added it
+     * @param added whether the restore has added the entry, in this run or an interrupted one
      */
     void note(HoldsTable.Entry hold, boolean added) {
         if (hold.active()) {
-            standing.put(hold.name(), hold);
+            active.put(hold.name(), hold);
             lifted.remove(hold.name());
         } else {
-            HoldsTable.Entry placed = standing.remove(hold.name());
+            HoldsTable.Entry placed = active.remove(hold.name());
             if (added && placed != null) {
                 lifted.put(hold.name(), placed);
             }
         }
     }
 
-    /** The releases that must come before an entry of {@code _erasures} with this value. */
+    /**
+     * Returns the entries that release the legal holds covering an erasure, and must precede it.
+     *
+     * @param erasure the value of the entry in {@code _erasures}
+     */
     List<Planned> liftFor(byte[] erasure) throws CorruptionException {
-        if (standing.isEmpty()) {
+        if (active.isEmpty()) {
             return List.of();
         }
         Map<String, String> fields = SystemTables.parse(erasure);
         TableName table = TableName.of(fields.getOrDefault("table", ""));
         byte[] key = Base64.getDecoder().decode(fields.getOrDefault("key", ""));
-        return write(standing.values().stream()
+        return write(active.values().stream()
                 .filter(hold -> hold.covers(table, key))
                 .map(hold -> new HoldsTable.Entry(hold.name(), table, hold.prefix(), REASON, false))
                 .toList());
     }
 
-    /** The entries that place the lifted holds again. */
+    /** Returns the entries that place the temporarily released holds again. */
     List<Planned> placeAgain() {
         return write(List.copyOf(lifted.values()));
     }

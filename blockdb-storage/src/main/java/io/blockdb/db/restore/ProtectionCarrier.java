@@ -30,17 +30,18 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Carries the protections of the blocks that a restore leaves out into the restored ledgers, and lists those that it
- * must not carry. It gets all blocks, then {@linkplain #survey surveys} each ledger, and then
- * {@linkplain #carryInto writes} to each. It writes ordinary batches, so the rules of the ledger judge them.
+ * Applies the protections in the blocks that a restore omits, such as legal holds and revocations, to the restored
+ * ledgers, and reports those that it must not apply. It first receives all blocks, then {@linkplain #survey surveys}
+ * each ledger, and then {@linkplain #carryInto writes} to each. It commits ordinary batches, so the ledger validates
+ * them.
  *
- * <p>Threading: one thread.
+ * <p>Not thread-safe.
  */
 final class ProtectionCarrier {
     private final boolean carriesProved;
     private final boolean carriesUnproved;
 
-    /** The keys of the principals, tokens and passwords that the restored blocks have in use. */
+    /** The record keys of the principals, tokens and passwords that are active in the restored blocks. */
     private final Set<String> inUse = new HashSet<>();
 
     private final LaterProtections toCarry = new LaterProtections(inUse);
@@ -48,7 +49,10 @@ final class ProtectionCarrier {
     private final Set<TableName> tables = new HashSet<>();
     private final Map<String, String> names = new HashMap<>();
 
-    /** A set, because all shards have the same holds and periods. */
+    /**
+     * The descriptions of the applied protections. A set, because all shards get the same legal holds and retention
+     * periods.
+     */
     private final Set<String> carried = new LinkedHashSet<>();
 
     private final Set<String> leftOut = new LinkedHashSet<>();
@@ -58,16 +62,18 @@ final class ProtectionCarrier {
     private boolean keysChanged;
 
     /**
-     * @param wanted false to list all protections, and carry none
-     * @param needsSignatures whether the caller has given keys. Without them, intact hashes are all that proves any
-     *     block
+     * Creates a carrier.
+     *
+     * @param wanted whether to apply protections; if false, they are only reported
+     * @param needsSignatures whether the caller has given trusted keys, so that protections in unverified blocks are
+     *     only reported. Without keys, no block has more evidence than its hashes
      */
     ProtectionCarrier(boolean wanted, boolean needsSignatures) {
         this.carriesProved = wanted;
         this.carriesUnproved = wanted && !needsSignatures;
     }
 
-    /** Takes an entry of a restored block. */
+    /** Processes an entry of a restored block, to track which principals, tokens and passwords are active. */
     void takeRestored(LedgerBlock block, int index, EntryLeaf leaf) throws CorruptionException {
         if (leaf.isOf(SystemTables.CREDENTIALS) && CredentialsTable.isPassword(leaf.key())) {
             noteUse(leaf.key(), true);
@@ -94,17 +100,17 @@ final class ProtectionCarrier {
         }
     }
 
-    /** Takes a proved block after the restored ones. */
+    /** Collects the protections in a verified block that the restore omits. */
     void takeLater(LedgerBlock block) throws CorruptionException {
         (carriesProved ? toCarry : toList).add(block);
     }
 
-    /** Takes a block that follows a gap, or is not signed. */
+    /** Collects the protections in an unverified block, which follows a gap or is not signed. */
     void takeUnproved(LedgerBlock block) throws CorruptionException {
         (carriesUnproved ? toCarry : toList).add(block);
     }
 
-    /** Counts a value that is restored although an unproved block erases it. */
+    /** Counts a value that is restored although an unverified block erases it. */
     void ignoreErasure() {
         ignoredErasures++;
     }
@@ -118,17 +124,18 @@ final class ProtectionCarrier {
     }
 
     /**
-     * The parts of decided transactions must have ended before, because they may change holds and periods.
+     * Applies the collected protections to one ledger. Its decided transactions must be resolved first, because they
+     * may change legal holds and retention periods.
      *
-     * @param now in microseconds since the Unix epoch
+     * @param now the current time, in microseconds since the epoch
      */
     void carryInto(RestoredLedger ledger, long now) throws IOException {
         for (ProtectionPlan.Step step : ProtectionPlan.of(ledger, toCarry, tables, names)) {
             carry(ledger, step);
         }
         for (ProtectionPlan.Step step : ProtectionPlan.of(ledger, toList, tables, names)) {
-            // Such a step erases no secret, because a repeated erasure has done that.
-            // So the password or token no longer works anyway.
+            // Apply a step that is empty or only revokes a token. It erases no secret, because a repeated erasure has
+            // already done that, so the password or token no longer works anyway.
             if (step.batch().stream().allMatch(Operation.RevokeToken.class::isInstance)) {
                 carry(ledger, step);
             } else {
@@ -155,7 +162,10 @@ final class ProtectionCarrier {
         }
     }
 
-    /** Aborts the parts that are in the way. Their home has not decided them, and now nobody can commit them. */
+    /**
+     * Commits a batch, and aborts any prepared transaction part whose locks block it. The part's home shard has
+     * recorded no outcome, and after the restore nobody can commit it.
+     */
     private static void write(RestoredLedger ledger, List<Operation> batch) throws IOException {
         for (; ; ) {
             try {
@@ -183,38 +193,39 @@ final class ProtectionCarrier {
         return account.group() != null;
     }
 
-    /** The thefts of a ledger's keys. */
+    /** Returns the key compromises in the omitted blocks of one ledger that are to be applied. */
     List<Break> thefts(LedgerId ledger) {
         return toCarry.thefts.values().stream()
-                .filter(theft -> theft.source().ledger().equals(ledger))
+                .filter(compromise -> compromise.source().ledger().equals(ledger))
                 .map(LaterProtections.Change::state)
                 .toList();
     }
 
     /**
-     * Whether to take a theft that only the note of the backup has. Nothing signs that note, so the operator is told.
+     * Returns whether to adopt a key compromise from the backup's list of recording gaps. Returns false if the omitted
+     * blocks already report it. Otherwise the operator gets a message, because that list is not signed.
      */
-    boolean takesNotedTheft(Break theft, Consumer<String> notes) {
+    boolean takesNotedTheft(Break compromise, Consumer<String> messages) {
         if (Stream.of(toCarry, toList)
-                .map(later -> later.thefts.get(theft.subject()))
-                .anyMatch(known -> known != null && known.state().blocks() <= theft.blocks())) {
+                .map(later -> later.thefts.get(compromise.subject()))
+                .anyMatch(known -> known != null && known.state().blocks() <= compromise.blocks())) {
             return false;
         }
-        notes.accept("an unsigned note of the backup says that key " + theft.subject() + " was stolen. "
+        messages.accept("an unsigned note of the backup says that key " + compromise.subject() + " was stolen. "
                 + (carriesProved
                         ? "The key stays marked. If that is forged, restore again with --salvage --skip-later-protections"
                         : "That is not carried over"));
         return carriesProved;
     }
 
-    private String sentence(LaterProtections.Change<Break> theft) {
-        return "key " + theft.state().subject() + " is marked as stolen"
-                + theft.source().text(names);
+    private String sentence(LaterProtections.Change<Break> compromise) {
+        return "key " + compromise.state().subject() + " is marked as stolen"
+                + compromise.source().text(names);
     }
 
     ProtectionReport report() {
-        toCarry.thefts.values().forEach(theft -> carried.add(sentence(theft)));
-        toList.thefts.values().forEach(theft -> leftOut.add(sentence(theft)));
+        toCarry.thefts.values().forEach(compromise -> carried.add(sentence(compromise)));
+        toList.thefts.values().forEach(compromise -> leftOut.add(sentence(compromise)));
         for (LaterProtections later : List.of(toCarry, toList)) {
             if (later.omitsHolds) {
                 leftOut.add("further holds that were placed and released later: at most " + HoldsTable.STANDING_MAX

@@ -34,13 +34,13 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Compares one restored ledger with {@link LaterProtections}, and finds the batches that tighten it. Shards with the
- * same holds and periods get the same batches for them.
+ * Compares one restored ledger with {@link LaterProtections}, and computes the batches that apply the protections it
+ * lacks. Shards with the same legal holds and retention periods get the same batches for them.
  *
- * <p>Threading: one thread.
+ * <p>Not thread-safe.
  */
 final class ProtectionPlan {
-    /** Leaves room for a number in the name of a hold. */
+    /** The most characters kept of a legal hold's name when a numeric suffix must be appended to make it unique. */
     private static final int NAME_STEM_MAX = 58;
 
     private final RestoredLedger ledger;
@@ -52,8 +52,10 @@ final class ProtectionPlan {
     private final List<Step> steps = new ArrayList<>();
 
     /**
-     * @param sentence what holds afterwards
-     * @param batch empty if a repeated erasure has done it already
+     * One protection to apply.
+     *
+     * @param sentence describes the resulting state, for the operator
+     * @param batch the operations; empty if a repeated erasure has already had the same effect
      */
     record Step(String sentence, List<Operation> batch) {}
 
@@ -66,8 +68,10 @@ final class ProtectionPlan {
     }
 
     /**
-     * @param tables those that any restored ledger has
-     * @param names those of the restored principals, by id
+     * Returns the steps that apply the later protections to one ledger.
+     *
+     * @param tables the tables that exist in any restored ledger
+     * @param names the names of the restored principals, by id
      */
     static List<Step> of(
             RestoredLedger ledger, LaterProtections later, Set<TableName> tables, Map<String, String> names)
@@ -90,7 +94,10 @@ final class ProtectionPlan {
         return plan.steps;
     }
 
-    /** The holds and periods that are in force at the end of the backup, and that {@link #of} gives no step. */
+    /**
+     * Describes the legal holds and retention periods that are in effect at the end of the backup, but that {@link #of}
+     * does not apply.
+     */
     static List<String> skipped(
             RestoredLedger ledger, LaterProtections later, Set<TableName> tables, Map<String, String> names)
             throws IOException {
@@ -118,51 +125,57 @@ final class ProtectionPlan {
         steps.add(new Step(fact + source.text(names), batch));
     }
 
-    /** A table that was never created exists only in the shards that have its records. So it is created in all. */
+    /**
+     * Returns a batch with the operation, preceded by the creation of its table if this shard has not declared it. A
+     * table that was never created explicitly exists only in the shards that have its records.
+     */
     private List<Operation> inTable(TableName table, Operation definition) {
         return toCreate.remove(table)
                 ? List.of(new Operation.CreateTable(table, TablePolicy.WRITE_ONCE, false), definition)
                 : List.of(definition);
     }
 
-    /** The holds that still stand in the backup come first, because the number of holds is limited. */
+    /**
+     * Plans the missing legal holds. Those still active at the end of the backup come first, because the number of
+     * active holds is limited.
+     */
     private void holds() throws IOException {
-        Map<String, HoldId> standing = new HashMap<>();
+        Map<String, HoldId> active = new HashMap<>();
         Deque<String> releasable = new ArrayDeque<>();
         for (Hold hold : ledger.holds()) {
             HoldId id = HoldId.of(hold.name(), hold.table(), hold.prefix());
-            standing.put(hold.name(), id);
+            active.put(hold.name(), id);
             if (later.releasedHolds.containsKey(id)) {
                 releasable.add(hold.name());
             }
         }
-        Predicate<HoldId> isMissing = id -> tables.contains(id.table()) && !id.equals(standing.get(id.name()));
+        Predicate<HoldId> isMissing = id -> tables.contains(id.table()) && !id.equals(active.get(id.name()));
         later.standingHolds.forEach((id, placed) -> {
             if (isMissing.test(id)) {
-                if (standing.size() >= HoldsTable.STANDING_MAX && !releasable.isEmpty()) {
+                if (active.size() >= HoldsTable.STANDING_MAX && !releasable.isEmpty()) {
                     String name = releasable.remove();
-                    standing.remove(name);
+                    active.remove(name);
                     String why = "the backup releases it later, and another hold needs its place";
                     steps.add(new Step(
                             "hold " + name + " is released: " + why, List.of(new Operation.ReleaseHold(name, why))));
                 }
-                place(id, placed, "", standing);
+                place(id, placed, "", active);
             }
         });
         later.releasedHolds.forEach((id, placed) -> {
             if (placed != null && isMissing.test(id)) {
-                place(id, placed, ", although it was released later", standing);
+                place(id, placed, ", although it was released later", active);
             }
         });
     }
 
-    private void place(HoldId id, Change<Operation.PlaceHold> placed, String remark, Map<String, HoldId> standing) {
+    private void place(HoldId id, Change<Operation.PlaceHold> placed, String remark, Map<String, HoldId> active) {
         Operation.PlaceHold hold = placed.state();
         String name = hold.name();
-        for (int number = 2; standing.containsKey(name); number++) {
+        for (int number = 2; active.containsKey(name); number++) {
             name = hold.name().substring(0, Math.min(hold.name().length(), NAME_STEM_MAX)) + "-" + number;
         }
-        standing.put(name, id);
+        active.put(name, id);
         add(
                 text(name, hold) + remark,
                 placed.source(),
@@ -233,7 +246,10 @@ final class ProtectionPlan {
         return grants.stream().map(Grant::toString).collect(Collectors.joining(" and "));
     }
 
-    /** Skips removed principals, because a removal ends all their credentials. */
+    /**
+     * Plans the token revocations and the erasure of replaced passwords. Skips removed principals, because a removal
+     * ends all their credentials.
+     */
     private void credentials() throws IOException {
         for (Change<ApiToken> change : later.revokedTokens.values()) {
             Principal owner = principals.get(change.state().principal());
@@ -255,7 +271,10 @@ final class ProtectionPlan {
         }
     }
 
-    /** Erases the credentials under a prefix. There are some only if the backup has lost the block that erased them. */
+    /**
+     * Returns operations that erase a principal's credentials under a key prefix. Any remain only if the backup has
+     * lost the block that erased them.
+     */
     private List<Operation> erasures(String principal, byte[] prefix, String reason) throws IOException {
         List<Operation> batch = new ArrayList<>();
         ledger.credentials(principal).forEach((key, sequence) -> {
@@ -267,8 +286,9 @@ final class ProtectionPlan {
     }
 
     /**
-     * A new key alone tightens nothing. Once a key is retired, the ledger gets all later ones, so that the private keys
-     * and the key list that the owner has saved last fit it.
+     * Plans the changes to the signing keys. A new key alone is not a protection. But if any key was retired, all later
+     * key changes are applied, so that the ledger matches the private keys and the key list that the owner has saved
+     * last.
      */
     private void keys() throws IOException {
         List<LedgerKey> restored = ledger.keys();

@@ -19,9 +19,9 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The directory that a restore fills, and the temporary one inside it in which it works. The directory itself is never
- * replaced, because it may be a link or a mount point, and has its owner's permissions. Nothing opens it as a database
- * while it contains the temporary one.
+ * The target directory of a restore, and the temporary directory inside it in which the restore works. The target
+ * itself is never replaced, because it may be a symbolic link or a mount point, and has permissions set by its owner.
+ * It cannot be opened as a database while it contains the temporary directory.
  */
 final class RestoreTarget {
     private final FileSystem fileSystem;
@@ -32,7 +32,10 @@ final class RestoreTarget {
         this.target = target.toAbsolutePath().normalize();
     }
 
-    /** Checks the target, and returns the temporary directory. Changes nothing but what an earlier run has left. */
+    /**
+     * Checks that the target is empty or absent, and returns the path of the temporary directory. Modifies only files
+     * that an interrupted restore has left.
+     */
     Path begin() throws IOException {
         if (!fileSystem.exists(target)) {
             return temporary();
@@ -41,7 +44,8 @@ final class RestoreTarget {
             throw new BackupRefusedException(target + " is not a directory; restore the backup into a new one");
         }
         if (fileSystem.exists(proved())) {
-            // The earlier run may have had another request, so its files go back.
+            // An earlier run was interrupted while moving its files into the target. Move them back, because it may
+            // have had another request.
             for (String name : others(DataDirectory.RESTORED)) {
                 deleteAll(proved().resolve(name));
                 fileSystem.move(target.resolve(name), proved().resolve(name));
@@ -70,11 +74,11 @@ final class RestoreTarget {
         return target.resolve(DataDirectory.RESTORED);
     }
 
-    /** Creates the temporary directory. This shows at the start whether the target can be written. */
+    /** Creates the temporary directory, which also checks early that the target is writable. */
     void create() throws IOException {
         try {
             DataDirectory.claim(fileSystem, temporary());
-            deleteAll(target.resolve(DataDirectory.BACKUP_CONFLICT)); // It was about the missing database.
+            deleteAll(target.resolve(DataDirectory.BACKUP_CONFLICT)); // Caused by the missing database.
         } catch (FileSystemException e) {
             throw new IOException(
                     "cannot write to " + target
@@ -84,7 +88,10 @@ final class RestoreTarget {
         }
     }
 
-    /** Marks the directory as temporary, and deletes files of an earlier run that this one cannot use. */
+    /**
+     * Marks a directory as unfinished, with the file {@code BACKUP.part}, and deletes the files of an earlier run that
+     * this run cannot reuse.
+     */
     void prepare(Path temporary, BackupFormat.Content content) throws IOException {
         BackupFormat.write(fileSystem, temporary, BackupFormat.PART_NAME, content);
         Set<String> wanted = new HashSet<>();
@@ -97,11 +104,12 @@ final class RestoreTarget {
     }
 
     /**
-     * Leaves the break of this restore beside a ledger. No restore can know whether the original has written later
-     * blocks.
+     * Stores a pending recording gap for this restore beside a ledger. Every restore does that, because it cannot know
+     * whether the original has written later blocks.
      *
-     * @param earlier breaks that the backup knows, and that the restored blocks lack
-     * @param survived the end of the blocks that are those of the original
+     * @param earlier other recording gaps that the backup has, but the restored blocks lack
+     * @param survived the end of the blocks that come from the original
+     * @param now the current time, in microseconds since the epoch
      */
     void recordBreak(Path ledgerRoot, List<Break> earlier, End survived, long now) throws IOException {
         List<Break> all = new ArrayList<>(earlier);
@@ -109,7 +117,7 @@ final class RestoreTarget {
         BreaksFile.write(fileSystem, ledgerRoot, all);
     }
 
-    /** Marks the directory as temporary, and deletes all that an earlier run has restored. */
+    /** Marks the temporary directory as unfinished, and deletes everything that an earlier run has restored into it. */
     void clear() throws IOException {
         DataDirectory.unmarkAsPast(fileSystem, temporary());
         try (DataDirectory locked = DataDirectory.open(fileSystem, temporary(), false, true)) {
@@ -118,12 +126,12 @@ final class RestoreTarget {
         }
     }
 
-    /** Deletes the index that an earlier run has begun, because nothing has proved it. */
+    /** Deletes the index that an earlier run has begun to build, because it is not verified. */
     void deleteIndex(Path database) throws IOException {
         deleteBelow(database.resolve("index"), "index", Set.of());
     }
 
-    /** Deletes files of an earlier run that this one cannot use. */
+    /** Recursively deletes a directory's contents, except for the ledger files listed in {@code wanted}. */
     private void deleteBelow(Path directory, String name, Set<String> wanted) throws IOException {
         if (!fileSystem.isDirectory(directory)) {
             return;
@@ -146,7 +154,10 @@ final class RestoreTarget {
         }
     }
 
-    /** Moves the files into the target. It becomes a database when the directory that they came from is deleted. */
+    /**
+     * Moves the restored files into the target. The target becomes a database only at the end, when the emptied
+     * temporary directory and the file {@code BACKUP.part} are deleted.
+     */
     void finish() throws IOException {
         rename(temporary(), proved());
         for (String name : fileSystem.list(proved())) {

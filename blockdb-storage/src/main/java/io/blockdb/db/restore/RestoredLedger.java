@@ -20,21 +20,21 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What a restore needs of a ledger that it has opened as a database. */
+/** The operations that a restore needs on a restored ledger that it has opened as a database. */
 public interface RestoredLedger extends Closeable {
-    /** The first open builds the index, and overwrites erased values. */
+    /** Opens a restored ledger as a database. The first open builds the index, and overwrites erased values. */
     @FunctionalInterface
     interface Opener {
         RestoredLedger open(Path directory, Options options) throws IOException;
     }
 
-    /** Null if the ledger is no shard. */
+    /** Returns the shard layout, or null if the ledger is not a shard. */
     @Nullable
     ShardLayout layout() throws IOException;
 
     List<OpenPart> openParts() throws IOException;
 
-    /** Null if the transaction has not ended here. */
+    /** Returns the outcome that this ledger has recorded for a transaction, or null if there is none. */
     @Nullable
     TransactionOutcome outcome(String transaction) throws IOException;
 
@@ -51,15 +51,18 @@ public interface RestoredLedger extends Closeable {
     @Nullable
     ApiToken token(String principal, String id) throws IOException;
 
-    /** The sequences of a principal's credentials that are not erased, by their keys. */
+    /** Returns the sequences of a principal's credentials that are not erased, by record key. */
     Map<String, Long> credentials(String principal) throws IOException;
 
-    /** Commits a batch in the name of the restore. Raises the level of the rules if the batch needs that. */
+    /** Commits a batch with the restore as its author. Raises the ledger's feature version if the batch needs that. */
     void write(List<Operation> operations) throws IOException;
 
-    /** The breaks that are entries. */
+    /** Returns the recording gaps that are ledger entries, as opposed to pending ones. */
     List<Break> writtenBreaks() throws IOException;
 
-    /** Turns the waiting breaks into entries now. A theft gets the end that its key has in this history. */
+    /**
+     * Writes the pending recording gaps as ledger entries now. A key compromise is adjusted if its key ends earlier in
+     * this history.
+     */
     void writeBreaks() throws IOException;
 }

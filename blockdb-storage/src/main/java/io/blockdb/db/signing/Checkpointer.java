@@ -223,6 +223,7 @@ final class Checkpointer {
      * The caller holds {@link #lock}.
      */
     private @Nullable SignedCheckpoint loadAnchor(LedgerKeys keys) throws IOException {
+        assert lock.isHeldByCurrentThread() : "the anchor is loaded without the signing lock";
         if (!anchorLoaded) {
             Checkpoint found = anchor.newest(keys);
             if (found != null) {
@@ -570,6 +571,9 @@ final class Checkpointer {
             // key.
             chosen = choose(keys(), checked.blocks(), before == null ? null : before.checkpoint());
         }
+        assert ledger.syncedBlocks() >= checked.blocks() : checked + " would be signed before it is synced";
+        assert before == null || !before.covers(checked.blocks()) : checked + " does not extend " + before;
+        assert Objects.equals(before, newest) : "the newest checkpoint changed while the signing lock was held";
         Hash root = checked.root();
         if (replication != null) {
             replication.awaitAgreement(checked.blocks(), root);

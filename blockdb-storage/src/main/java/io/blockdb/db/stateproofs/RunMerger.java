@@ -91,6 +91,8 @@ final class RunMerger {
     List<SortedRun> grow(RunSet old, List<Leaf> added, List<SortedRun> reusable) throws IOException {
         long entries = old.entries() + added.size();
         List<SortedRun> runs = make(StateTree.schedule(entries), old, added, reusable);
+        assert runs.stream().map(SortedRun::span).toList().equals(StateTree.schedule(entries))
+                : runs + " do not follow the schedule for " + entries + " entries";
         beginEarly(runs, entries);
         progress.forgetDue(entries);
         return runs;

@@ -172,6 +172,7 @@ final class TableProver {
      * runs, they are discarded, to be rebuilt later.
      */
     private <T extends @Nullable Object> T unlockAfter(Work<T> work) throws IOException {
+        assert lock.isHeldByCurrentThread() : "the runs of " + table + " are used without their lock";
         try {
             merger.checkRunning();
             return work.run();
@@ -612,6 +613,7 @@ final class TableProver {
         long sequence = roots.newestSequence();
         long blocks = state.published().blocks();
         StateConfirmation confirmation = new StateConfirmation(sequence, roots.validFor(sequence, blocks));
+        assert confirmation.blocks() >= needed : confirmation + " does not cover " + needed + " blocks";
         RunSet runSet = roots.newestRuns().retain();
         long epoch = servingEpoch();
         return () -> new Confirmed(sign(runSet, confirmation, blocks, epoch));
@@ -621,6 +623,7 @@ final class TableProver {
      * Signs a confirmation, and caches it for later requests. The caller's reference to the runs passes to the result.
      */
     private PageProver sign(RunSet runSet, StateConfirmation confirmation, long blocks, long epoch) throws IOException {
+        assert !lock.isHeldByCurrentThread() : "a slow signer would block the background task of " + table;
         try {
             Checkpoint signed = signing.confirm(confirmation, blocks);
             PageProver prover = new PageProver(

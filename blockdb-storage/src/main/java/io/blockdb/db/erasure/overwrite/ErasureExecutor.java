@@ -65,6 +65,8 @@ public final class ErasureExecutor {
         try {
             long[] due = queue.due(ErasureQueue.STEP_MAX);
             long visible = queue.visible();
+            assert due.length == 0 || due[due.length - 1] < visible
+                    : "the erasure " + due[due.length - 1] + " is not among the " + visible + " visible entries";
             ledger.recordHead();
             erasePhysically(due, visible);
             return visible;

@@ -98,7 +98,7 @@ public final class ErasureQueue {
 
     private volatile boolean hasMissingValues;
 
-    private final Lock overwriteLock = new ReentrantLock();
+    private final ReentrantLock overwriteLock = new ReentrantLock();
     private final List<Runnable> onOverwrite = new CopyOnWriteArrayList<>();
     private volatile Runnable wakeExecutor = () -> {};
 
@@ -241,6 +241,7 @@ public final class ErasureQueue {
 
     /** Removes the data that was derived from these values, such as secondary index entries. */
     void eraseDerived(long[] sequences, Pause pause) throws IOException {
+        assert overwriteLock.isHeldByCurrentThread() : "values are erased while their segment may be copied";
         DerivedDataEraser others;
         synchronized (this) {
             others = derived;
@@ -359,6 +360,8 @@ public final class ErasureQueue {
 
     /** Advances the watermark, after the manifest has recorded that all erasures below this sequence are complete. */
     public synchronized void recorded(long carriedOutBefore) {
+        assert pending.next(0) >= carriedOutBefore
+                : "the watermark " + carriedOutBefore + " has passed the pending erasure " + pending.next(0);
         doneThrough = Math.max(doneThrough, carriedOutBefore);
     }
 

@@ -146,6 +146,7 @@ public final class SegmentThinner {
             return NO_ROOM;
         }
         owner.seal(number);
+        assert number < segments.segments() : "segment " + number + " would be replaced before it has a successor";
         replace(number, writer, true);
         space.add(number, -hint);
         return gain;

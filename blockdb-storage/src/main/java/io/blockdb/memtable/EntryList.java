@@ -373,7 +373,10 @@ final class EntryList {
         return compare(node, key, offset, length, sequence) < 0;
     }
 
-    /** Compares the node with (key, sequence) in the order of the list. */
+    /**
+     * Compares a node with (key, sequence), by ascending key and then descending sequence. Negative if the node comes
+     * first.
+     */
     private int compare(int node, byte[] key, int offset, int length, long sequence) {
         long[] slab = arena.slabOf(node);
         int at = Arena.indexOf(node);

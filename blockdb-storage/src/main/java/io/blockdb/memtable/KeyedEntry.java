@@ -2,7 +2,10 @@ package io.blockdb.memtable;
 
 import io.blockdb.base.TableName;
 
-/** An entry that is about to be inserted into a memtable, as far as {@link Memtable#prefetch} needs it. */
+/**
+ * The table and key of an entry that is about to be inserted into a memtable. {@link Memtable#prefetch} uses them to
+ * find its position in advance.
+ */
 public interface KeyedEntry {
     TableName table();
 

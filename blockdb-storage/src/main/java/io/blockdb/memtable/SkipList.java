@@ -101,7 +101,11 @@ final class SkipList {
         }
     }
 
-    /** @param arena accounts for the memory of this list */
+    /**
+     * Creates an empty skiplist over the entries of a list.
+     *
+     * @param arena the arena to which this skiplist's memory is charged
+     */
     SkipList(EntryList list, Arena arena) {
         this.list = list;
         this.arena = arena;

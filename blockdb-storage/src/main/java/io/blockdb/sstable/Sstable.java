@@ -123,7 +123,8 @@ public final class Sstable implements Closeable {
                 throw e;
             }
         } catch (InternalError e) {
-            // A fault in mapped memory arrives as an InternalError, possibly late; see the comment of load.
+            // JDK 17 reports a fault in mapped memory as an InternalError, which enterRuntime has forced to be thrown
+            // by now.
             throw map.damaged(e);
         }
     }
@@ -407,7 +408,8 @@ public final class Sstable implements Closeable {
                 throw e;
             }
         } catch (InternalError e) {
-            // This also covers the inner catch block, because the error can be thrown on entering it.
+            // Report a fault in mapped memory as an I/O failure. The error may also arrive while the inner catch block
+            // is being entered.
             throw map.damaged(e);
         }
     }

@@ -44,7 +44,6 @@ final class SstablePageCursor {
     private final boolean assemblesKeys;
 
     private SstablePage page = NO_PAGE;
-    /** The bytes of {@link #page}. */
     private byte[] bytes = NO_BYTES;
     /** The offset in the page at which the entries end and the restart offsets begin. */
     private int entriesEnd;

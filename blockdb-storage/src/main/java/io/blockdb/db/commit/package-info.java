@@ -47,10 +47,10 @@
  *
  * <h2>Crashes and failures</h2>
  *
- * <p>A crash in steps 1 to 3 has written nothing. From step 4 until the fsync, the block may survive whole, or be torn
- * and truncated by recovery. After the fsync it survives, although the writer may not have been acknowledged; a request
- * id makes the retry idempotent. {@code DatabaseOpener} refills the memtable from the ledger. With a sync interval, a
- * power failure can also lose the newest acknowledged writes, but a crash of the process cannot.
+ * <p>A crash in steps 1 to 3 has written nothing. From step 4 until the fsync, the block may survive whole, be lost, or
+ * be torn and truncated by recovery. After the fsync it survives, although the writer may not have been acknowledged; a
+ * request id makes the retry idempotent. {@code DatabaseOpener} refills the memtable from the ledger. With a sync
+ * interval, a power failure can also lose the newest acknowledged writes, but a crash of the process cannot.
  *
  * <p>A failed ledger write or fsync gives the group an {@code OutcomeUnknownException}, and makes the database
  * read-only until it is reopened. The fsync is never retried, because a retry would succeed although the data is lost.

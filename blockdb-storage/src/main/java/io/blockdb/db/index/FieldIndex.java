@@ -162,7 +162,10 @@ public final class FieldIndex implements AutoCloseable {
         return new FieldIndex(root, options, primary, ledger, found, stored.number());
     }
 
-    /** Deletes the files of a secondary index, which must not be open. */
+    /**
+     * xnl] Deletes the SSTables that {@link #writeAhead} has written and {@link #commitAhead} has not added to the
+     * manifest.
+     */
     public static void delete(FileSystem fileSystem, Path root) throws IOException {
         new FieldIndexFiles(fileSystem, root).deleteAll();
     }

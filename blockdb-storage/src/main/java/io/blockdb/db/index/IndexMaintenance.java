@@ -486,7 +486,9 @@ public final class IndexMaintenance {
         return flushes.get();
     }
 
-    /** Bytes of a version's SSTables that wait to be compacted. Any thread. */
+    /**
+     * Returns the compaction debt of a version: the SSTable bytes that wait to be compacted. Any thread may call this.
+     */
     public long compactionDebt(IndexVersion version) {
         return compactor.debt(version);
     }

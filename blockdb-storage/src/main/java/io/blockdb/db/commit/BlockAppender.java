@@ -97,6 +97,7 @@ public final class BlockAppender {
     }
 
     private Ledger.AppendResult append(ProposedBlock block, Position position) throws IOException {
+        assert index.isCommitter() : "a block is appended without the commit lock";
         long begin = timings.now();
         List<BlockEntry> entries = block.entries();
         ledger.keepFree(index.unflushedBytes());

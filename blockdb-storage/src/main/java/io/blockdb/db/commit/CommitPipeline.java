@@ -276,6 +276,7 @@ final class CommitPipeline {
     }
 
     void stopLeading() {
+        assert hasLeader.get() : "there is no group leader to stop";
         hasLeader.set(false);
         wakeNext();
     }
@@ -447,6 +448,7 @@ final class CommitPipeline {
     }
 
     private void commitGroup(List<PendingBatch> group) {
+        assert hasLeader.get() : "a group is committed without a group leader";
         if (group.isEmpty()) {
             return;
         }
@@ -520,6 +522,7 @@ final class CommitPipeline {
                     && group.stream().anyMatch(each -> !each.batch.author().equals(author))) {
                 break;
             }
+            assert !next.taken : "a batch joins a second group";
             next.taken = true;
             group.add(next);
             queue.remove();
@@ -552,6 +555,7 @@ final class CommitPipeline {
     }
 
     private void answer(PendingBatch pending, @Nullable Commit commit, @Nullable Throwable failure) {
+        assert !pending.isDone() : "a batch completes twice";
         pending.commit = commit;
         pending.failure = failure;
         Thread thread = pending.thread;

@@ -1,6 +1,7 @@
 package io.blockdb.db.commit;
 
 import io.blockdb.base.Hash;
+import io.blockdb.base.LedgerPoint;
 import io.blockdb.base.Position;
 import io.blockdb.db.Applied;
 import io.blockdb.db.Batch;
@@ -44,8 +45,10 @@ public final class LocalReplication implements Replication {
     public CompletableFuture<List<Outcome>> replicate(List<Batch> batches) {
         try {
             Applied applied = appender.apply(new Proposal(Position.NONE, clock.micros(), null, batches));
-            if (syncBeforeAck && applied.head() != null) {
+            LedgerPoint head = applied.head();
+            if (syncBeforeAck && head != null) {
                 state.sync();
+                assert state.ledger().syncedBlocks() >= head.blocks() : "an unsynced block would be acknowledged";
             }
             state.publishAll();
             return CompletableFuture.completedFuture(applied.outcomes());

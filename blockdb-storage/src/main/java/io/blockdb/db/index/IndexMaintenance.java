@@ -451,6 +451,8 @@ public final class IndexMaintenance {
         ExpiryIndex known = version.expiries();
         ExpiryIndex expiries = known == null ? new ExpiryIndex() : known.copy();
         SstableSummary summary = MemtableWriter.write(frozen.memtable(), fileSystem, root, number, expiries);
+        assert summary.entries() == frozen.memtable().entryCount() : "a flush has lost or repeated entries";
+        assert summary.largestSequence() < frozen.reached().entries() : "a memtable has an entry after its last block";
         IndexVersion flushed =
                 version.afterFlush(List.of(CompactionJob.info(summary, 0)), ledger.ledgerId(), frozen.reached());
         // Record the finished erasures too, so that the next open need not search the flushed entries for pending ones.

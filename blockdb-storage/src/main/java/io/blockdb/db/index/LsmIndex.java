@@ -266,6 +266,9 @@ public final class LsmIndex implements AutoCloseable {
      * @param head the ledger point after the block
      */
     public void blockInserted(LedgerPoint head) {
+        assert options.readOnly() || isCommitter() : "a block is inserted without the commit lock";
+        assert options.readOnly() || insertedThrough == null || insertedThrough.blocks() < head.blocks()
+                : head + " is inserted after " + insertedThrough;
         MemtableMemory.Usage usage = Objects.requireNonNull(memory);
         insertedThrough = head;
         completeEntries = state.active().entryCount();

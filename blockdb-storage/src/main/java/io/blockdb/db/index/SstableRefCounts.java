@@ -82,6 +82,7 @@ public final class SstableRefCounts {
     /** Closes and deletes the SSTables that no version references any more. Only one thread at a time may call this. */
     void deleteUnused() {
         while (hasUnused()) {
+            assert !isReferenced(deletions.element()) : "SSTable " + deletions.element() + " is still in use";
             try {
                 drop(deletions.element());
             } finally {
@@ -190,6 +191,10 @@ public final class SstableRefCounts {
         } else if (deletions.addAll(unused)) {
             wake.run();
         }
+    }
+
+    private synchronized boolean isReferenced(long file) {
+        return fileUsers.containsKey(file);
     }
 
     private void drop(long file) {
